@@ -8,10 +8,10 @@ import msgspec
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.allocations import has_binding_conditions
-from dra_binder.plan import Bound, Plan, make_plan, special_names, standing
+from dra_binder.plan import Bound, Plan, binding_state, make_plan, special_names
 from dra_binder.ports import Ports
 from dra_binder.prechecks import is_contended, is_written, refusal
-from dra_binder.preparation import WaitForDevices, judge, latest
+from dra_binder.preparation import WaitForDevices, check_readiness, latest
 from dra_binder.settings import ATTEMPTS, DEFAULTS, BinderSettings, limit_of
 from dra_binder.steps import (
     bind,
@@ -161,7 +161,7 @@ class _Run:
         if current.metadata.generation != self.request.metadata.generation:
             return Gone(f"BindRequest {self.request.key} was decided anew")
         pod = await self._read_pod()
-        where = standing(self.request, pod)
+        where = binding_state(self.request, pod)
         if pod is not None and not isinstance(where, Gone):
             self.pod = pod
         if where is not None or pod is None:
@@ -183,7 +183,7 @@ class _Run:
                     return claims
                 if self.ports.view.node(node) is None:
                     return GiveUp(f"node {node} does not exist any more")
-                verdict = judge(claims, self.ports.clock.now(), self.settings.binding_timeout_seconds)
+                verdict = check_readiness(claims, self.ports.clock.now(), self.settings.binding_timeout_seconds)
                 if not isinstance(verdict, WaitForDevices):
                     break
                 has_waited = True
@@ -267,7 +267,7 @@ class _Run:
         pod = await self._insist(lambda: self._undo(spoiled))
         if isinstance(pod, ApiError):
             return Unfinished(f"{end.reason}; not undone yet: {pod}", after=ATTEMPTS.longest)
-        match standing(self.request, pod):
+        match binding_state(self.request, pod):
             case Bound() as bound:
                 return await self._succeed(bound)
             case Gone() as gone:

@@ -77,7 +77,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         return PodExtendedResourceClaimStatus(resource_claim_name=claim.metadata.name, request_mappings=mappings)
 
 
-def standing(request: BindRequest, pod: Pod | None) -> Bound | GiveUp | Gone | None:
+def binding_state(request: BindRequest, pod: Pod | None) -> Bound | GiveUp | Gone | None:
     """Return where the pod has got to, or None while it waits to be bound."""
     uid = request.pod_uid
     if pod is not None and not uid:

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from dra_binder.allocations import clash, classes_of, devices_of, is_reserved_for, is_same_allocation, is_same_requests
 from dra_binder.conflicts import drawn
-from dra_binder.plan import Plan, RegularClaim, standing, unknown_request
+from dra_binder.plan import Plan, RegularClaim, binding_state, unknown_request
 from dra_binder.ports import Presence, View
 from dra_binder.stops import GiveUp, Retry
 from dra_scheduling.extended_resources.resource_names import is_extended_name
@@ -244,7 +244,7 @@ def _is_rival(other: BindRequest, key: ObjectKey | None, allocation: AllocationR
     Without a key the allocation is that of a special claim, which is no claim of another pod.
     """
     pod = view.pod(other.pod_key)
-    if pod is None or standing(other, pod) is not None:
+    if pod is None or binding_state(other, pod) is not None:
         return False
     keys = claim_keys(pod)
     promised = [

@@ -40,7 +40,7 @@ def latest(written: Iterable[ResourceClaim], view: View, uid: str) -> tuple[Reso
     return tuple(claims)
 
 
-def judge(claims: Iterable[ResourceClaim], now: str, timeout: float) -> WaitForDevices | GiveUp | None:
+def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -> WaitForDevices | GiveUp | None:
     """Return None if all devices are ready, else what is waited for or has failed.
 
     `now` is RFC 3339 text; a claim has `timeout` seconds from its allocation, whoever waits for it since when.

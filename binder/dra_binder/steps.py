@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable
 
 from dra_binder.allocations import classes_of, devices_of, has_binding_conditions, is_reserved_for, reserved
 from dra_binder.conflicts import find_conflict
-from dra_binder.plan import Bound, Plan, RegularClaim, special_claim, special_names, standing
+from dra_binder.plan import Bound, Plan, RegularClaim, binding_state, special_claim, special_names
 from dra_binder.ports import Ports
 from dra_binder.prechecks import is_reusable, special_claims, unusable
 from dra_binder.settings import BinderSettings
@@ -149,7 +149,7 @@ async def read_pod(ports: Ports, key: ObjectKey) -> Pod | None:
 async def _look(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
     """Return where the pod has got to according to the server, `otherwise` if it still waits."""
     pod = await read_pod(ports, request.pod_key)
-    return standing(request, pod) or otherwise
+    return binding_state(request, pod) or otherwise
 
 
 async def _create(ports: Ports, plan: Plan) -> ResourceClaim | Retry:

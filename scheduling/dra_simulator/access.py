@@ -33,7 +33,7 @@ class LiveCluster:
         except KeyError as error:
             raise _unusable("kubeconfig", f"expected access to a cluster: there is no entry {error}") from error
         except (AttributeError, TypeError, ValueError, yaml.YAMLError) as error:
-            # pykube takes the shape of the file for granted.
+            # pykube takes the pod class of the file for granted.
             raise _unusable("kubeconfig", f"expected the YAML of a kubeconfig: {error}") from error
         self.skipped: list[InputProblem] = []
 

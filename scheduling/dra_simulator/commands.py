@@ -12,9 +12,9 @@ from dra_scheduling.model.pods import Pod
 from dra_simulator.check.everything import check
 from dra_simulator.check.findings import Finding, Severity
 from dra_simulator.complete import Kept, World, complete
-from dra_simulator.explain.explain_json import story_in_plain_values
+from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import Listener, explain
-from dra_simulator.explain.explain_text import story_blocks
+from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
 from dra_simulator.launch.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
 from dra_simulator.load import load
@@ -52,9 +52,9 @@ def run_simulate(arguments: argparse.Namespace) -> int:
         blocks += what_if_blocks(found, before)
         is_stuck |= not found.is_possible
     if listener is not None:
-        story = listener.story or explain(simulation.cluster, listener.pod)
-        result["explanation"] = story_in_plain_values(story)
-        blocks += story_blocks(story)
+        explanation = listener.explanation or explain(simulation.cluster, listener.pod)
+        result["explanation"] = explanation_as_json(explanation)
+        blocks += explanation_blocks(explanation)
     emit(result, blocks, arguments.output, sys.stdout)
     if world.problems:
         raise UnusableInputError(*world.problems)

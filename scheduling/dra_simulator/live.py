@@ -15,9 +15,9 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, write
 from dra_simulator.access import LiveCluster
-from dra_simulator.explain.explain_json import story_in_plain_values
+from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import explain_with_supply
-from dra_simulator.explain.explain_text import story_blocks
+from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
 from dra_simulator.launch.nodeclaim_progress import time_now
 from dra_simulator.load import DUMPED_AT
@@ -37,8 +37,8 @@ def run_explain(arguments: argparse.Namespace) -> int:
         cluster.apply(value)
     pods = (value for value in objects if isinstance(value, Pod))
     pod = pod_called(arguments.name, pods, arguments.namespace or live.namespace, "cluster")
-    story = explain_with_supply(cluster, pod, time_now())
-    emit(story_in_plain_values(story), story_blocks(story), arguments.output, sys.stdout)
+    explanation = explain_with_supply(cluster, pod, time_now())
+    emit(explanation_as_json(explanation), explanation_blocks(explanation), arguments.output, sys.stdout)
     return DONE
 
 

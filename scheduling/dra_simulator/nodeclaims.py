@@ -22,7 +22,12 @@ from dra_simulator.launch.host_json import group_in_plain_values
 from dra_simulator.launch.host_tables import SERVES, called, price_text, reasons_text, types_of
 from dra_simulator.launch.host_views import Surveyor, TypeGroup, grouped
 from dra_simulator.launch.made_up_provider import Catalogue
-from dra_simulator.launch.nodeclaim_progress import NodeClaimProgress, NodeClaimSurroundings, standing, time_now
+from dra_simulator.launch.nodeclaim_progress import (
+    NodeClaimProgress,
+    NodeClaimSurroundings,
+    nodeclaim_progress,
+    time_now,
+)
 from dra_simulator.live import everything
 from dra_simulator.load import load
 from dra_simulator.output import emit
@@ -56,11 +61,11 @@ def run_nodeclaims(arguments: argparse.Namespace) -> int:
     if arguments.name is None:
         every = (claim for _, claim in sorted(cluster.inventory.claims.items()))
         claims = [claim for claim in every if _concerns(claim, arguments.namespace)]
-        found = [_standing(claim, catalogue, around) for claim in claims]
+        found = [_progress_of(claim, catalogue, around) for claim in claims]
         emit(msgspec.to_builtins(found), _list_blocks(found), arguments.output, sys.stdout)
     else:
         claim = _called(arguments.name, cluster, problems)
-        one = _standing(claim, catalogue, around)
+        one = _progress_of(claim, catalogue, around)
         fates = tuple(_fate(cluster, claim, nominee, now) for nominee in nominees_of(claim))
         plain = {**msgspec.to_builtins(one), "fits": [_fate_in_plain_values(claim, fate) for fate in fates]}
         emit(plain, _one_blocks(claim, one, fates), arguments.output, sys.stdout)
@@ -90,10 +95,10 @@ def _concerns(claim: NodeClaim, namespace: str | None) -> bool:
     return namespace is None or any(nominee.key.namespace == namespace for nominee in nominees_of(claim))
 
 
-def _standing(claim: NodeClaim, catalogue: Catalogue, around: NodeClaimSurroundings) -> NodeClaimProgress:
+def _progress_of(claim: NodeClaim, catalogue: Catalogue, around: NodeClaimSurroundings) -> NodeClaimProgress:
     named = claim.metadata.labels.get(INSTANCE_TYPE_LABEL)
     expanded = None if named is None else catalogue.called(named, claim.spec.node_class_ref.name)
-    return standing(claim, expanded, around)
+    return nodeclaim_progress(claim, expanded, around)
 
 
 def _fate(cluster: Cluster, claim: NodeClaim, nominee: Nominee, now: str) -> Fate:

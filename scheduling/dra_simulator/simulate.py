@@ -115,10 +115,10 @@ def _number_of(kind: type[KubernetesObject], objects: Iterable[KubernetesObject]
     return len({key_of(value) for value in objects if isinstance(value, kind)})
 
 
-def _published(pieces: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
+def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
     """Return the devices in the newest generation of every pool, usable or not."""
     newest: dict[PoolKey, int] = {}
-    slices = [(PoolKey(value.spec.driver, value.spec.pool.name), value.spec) for value in pieces]
+    slices = [(PoolKey(value.spec.driver, value.spec.pool.name), value.spec) for value in specs]
     for key, spec in slices:
         newest[key] = max(newest.get(key, 0), spec.pool.generation)
     return frozenset(

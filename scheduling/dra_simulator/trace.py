@@ -18,7 +18,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination
 from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.state.node_state import NodeState
-from dra_simulator.explain.explain_pod import shape_of
+from dra_simulator.explain.explain_pod import class_of
 
 MOST_STEPS = 1_000
 """Steps of one search that are written; of the others it is said how many there were."""
@@ -41,25 +41,25 @@ class Trace:
     def before(self, cluster: Cluster, pod: Pod) -> None:
         """Write what every node says to the pod as the cluster is now, with the search for devices there."""
         name = str(pod.key)
-        shape = shape_of(cluster, pod)
-        if isinstance(shape, Refusal):
-            self._write(event="pod", pod=name, reason=shape.reason, message=_sentence(shape))
+        pod_class = class_of(cluster, pod)
+        if isinstance(pod_class, Refusal):
+            self._write(event="pod", pod=name, reason=pod_class.reason, message=_sentence(pod_class))
             return
         self._write(event="pod", pod=name)
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
         searched: dict[Hashable, str] = {}
         for node, state in sorted(cluster.nodes.items()):
-            look = _look(shape, state, devices)
-            first = searched.get(look) if look is not None else None
+            signature = _signature(pod_class, state, devices)
+            first = searched.get(signature) if signature is not None else None
             if first is not None:
-                found = find_placement(shape, state, devices)
+                found = find_placement(pod_class, state, devices)
                 self.write(event="node", pod=name, node=node, **_verdict(found), searchedAs=first)
                 continue
             steps = _Steps(self, name, node)
-            found = find_placement(shape, state, devices, steps)
+            found = find_placement(pod_class, state, devices, steps)
             self.write(event="node", pod=name, node=node, **_verdict(found), **steps.left_out)
-            if steps.count and look is not None:
-                searched[look] = node
+            if steps.count and signature is not None:
+                searched[signature] = node
 
     def after(self, outcome: Outcome) -> None:
         """Write what was decided, and how many lines about the pod there was no room for."""
@@ -124,13 +124,13 @@ class _Steps:
             self._trace.write(event=event, pod=self._pod, node=self._node, **fields)
 
 
-def _look(shape: PodClass, state: NodeState, devices: ClaimDevices) -> Hashable | None:
+def _signature(pod_class: PodClass, state: NodeState, devices: ClaimDevices) -> Hashable | None:
     """Return what a search sees of the node's devices; None where there is none, or where nodes cannot be compared."""
-    need = shape.need_on(state.offered, devices.classes)
+    need = pod_class.need_on(state.offered, devices.classes)
     if isinstance(need, Refusal) or need.query is None:
         return None
-    sight = need.query.sight(devices.pools.on_node(state.place), devices.ledger)
-    return None if sight is None else (id(need.query), sight.content)
+    node_devices = need.query.node_devices(devices.pools.on_node(state.place), devices.ledger)
+    return None if node_devices is None else (id(need.query), node_devices.content)
 
 
 def _verdict(found: NodePlacement | Refusal | Impossible | Exhausted) -> dict[str, str]:

@@ -1,6 +1,6 @@
 """Workloads of any kind to pods: whoever holds a pod template gets the pods that its controller would create.
 
-A pod template is found by its shape (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
+A pod template is found by its pod class (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
 RayCluster or LeaderWorkerSet need no description each; what multiplies it is found on the way down (`replicas`,
 `parallelism`, `completions`).
 """

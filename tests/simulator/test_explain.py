@@ -152,8 +152,8 @@ def test_a_trace_tells_what_was_given_back(write: Write) -> None:
     assert dra("simulate", world, "--trace", "t").code == 0
     steps = [json.loads(line) for line in Path("t").read_text().splitlines()]
     told = [(step["event"], step["device"].rpartition("/")[2]) for step in steps if "device" in step]
-    in_vain = [(event, f"gpu-{number}") for number in range(4) for event in ("take", "giveBack")]
-    assert told == [*in_vain, ("take", "gpu-4"), ("take", "gpu-5")]
+    unused_nodes_for = [(event, f"gpu-{number}") for number in range(4) for event in ("take", "giveBack")]
+    assert told == [*unused_nodes_for, ("take", "gpu-4"), ("take", "gpu-5")]
 
 
 def test_a_trace_tells_why_a_node_refuses(tmp_path: Path) -> None:

@@ -22,15 +22,15 @@ from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.slices import Device
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.explain.explain_pod import Story, explain
-from dra_simulator.explain.explain_text import story_blocks
+from dra_simulator.explain.explain_pod import Explanation, explain
+from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.tables import Table
 
 GPU = "gpu.example.com"
 NEW = f'device.attributes["{GPU}"].new'
 
 
-def told(published: Iterable[Device], *values: KubernetesObject, nodes: int = 1) -> Story:
+def told(published: Iterable[Device], *values: KubernetesObject, nodes: int = 1) -> Explanation:
     """Return the story of pod `p`, which wants claim `c`, where each node has these devices."""
     cluster, wanted, content = Cluster(), pod("p", claims={"c": "c"}), tuple(published)
     names = [f"n{number}" for number in range(nodes)]
@@ -49,7 +49,7 @@ def tainted(value: Device) -> Device:
     return msgspec.structs.replace(value, taints=(Taint(key="broken", effect="NoSchedule"),))
 
 
-def changes(story: Story) -> tuple[str, ...]:
+def changes(story: Explanation) -> tuple[str, ...]:
     assert story.nearest_miss is not None
     return story.nearest_miss.changes
 
@@ -143,7 +143,7 @@ def test_of_many_kinds_of_nodes_the_nearest_are_shown() -> None:
         cluster.apply(node(f"n{number}"))
         cluster.apply(resource_slice(f"s{number}", devices(number), node=f"n{number}"))
     cluster.apply(wanted)
-    blocks = story_blocks(explain(cluster, wanted))
+    blocks = explanation_blocks(explain(cluster, wanted))
     counts = [block for block in blocks if isinstance(block, Table) and "MISSING" in block.headers]
     assert [row[0] for row in counts[0].rows] == [f"n{number}" for number in range(30, 10, -1)]
     assert "10 more nodes in 10 groups not shown (use -o json)" in blocks

@@ -49,7 +49,7 @@ def too_few(asks: Sequence[FlatRequest], wanted: int, found: int, board: SearchS
     wish = asks[0].alternative.wish
     if not board.verdict(wish).matching:
         return no_match(asks[0], board)
-    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _out_of_stock(wish, board)
+    exhausted, full = (0, 0) if asks[0].alternative.is_admin else _exhausted(wish, board)
     lacking = [f"{devices(exhausted, 'matching')} out of shared counters"] if exhausted else []
     if full:
         lacking.append(f"{devices(full, 'matching')} without room for another share")
@@ -288,13 +288,13 @@ def problem_of(pool: PoolOnNode) -> str:
     return f"pool {pool.key}: {problem.text}" if problem is not None else f"pool {pool.key}"
 
 
-def _out_of_stock(wish: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
+def _exhausted(wish: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
     """Return how many usable devices lack counters, and how many shareable ones lack room for what is asked for."""
     exhausted = full = 0
-    for _, pool, stock in board.pools:
+    for _, pool, free_devices in board.pools:
         usable = pool.verdict(wish).usable
-        exhausted += (usable & stock.exhausted).bit_count()
-        full += (usable & stock.free & pool.shareable & ~pool.available(wish, stock)).bit_count()
+        exhausted += (usable & free_devices.exhausted).bit_count()
+        full += (usable & free_devices.free & pool.shareable & ~pool.available(wish, free_devices)).bit_count()
     return exhausted, full
 
 
@@ -326,14 +326,14 @@ def _failures(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
 
 def _incompatible(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return how many devices do not go with what is in use of their counter set."""
-    count = sum((pool.verdict(wish).usable & stock.apart).bit_count() for _, pool, stock in board.pools)
+    count = sum((pool.verdict(wish).usable & free_devices.apart).bit_count() for _, pool, free_devices in board.pools)
     return [f"{devices(count, 'matching')} left out for compatibility groups of devices in use"] if count else []
 
 
 def _uncountable(wish: DeviceCriteria, board: SearchSpace) -> list[str]:
     """Return the pools whose counters nobody can know."""
     return [
-        f"pool {pool.key} hands out nothing that draws from counters: {stock.closed}"
-        for _, pool, stock in board.pools
-        if stock.closed and pool.verdict(wish).usable & pool.profile.consumers
+        f"pool {pool.key} hands out nothing that draws from counters: {free_devices.closed}"
+        for _, pool, free_devices in board.pools
+        if free_devices.closed and pool.verdict(wish).usable & pool.profile.consumers
     ][:SHOWN]

@@ -65,29 +65,29 @@ def _survey(
     query: ClaimQuery, reached: tuple[PoolOnNode, ...], ledger: Ledger, budget: int, is_late: IsLate
 ) -> tuple[Answer, NodeDevices | None]:
     """Return the answer, and in terms of which sight it is to be understood, if of any."""
-    sight = query.kept_sight(reached, ledger)
-    if sight is None:
+    node_devices = query.cached_node_devices(reached, ledger)
+    if node_devices is None:
         if not query.learn(reached, is_late):
             return Exhausted(refusal=not_in_time([asks[0] for asks in query.asks]), steps=0, is_late=True), None
-        sight = query.sight(reached, ledger)
-    if sight is None:
+        node_devices = query.node_devices(reached, ledger)
+    if node_devices is None:
         return choose(query, SearchSpace(reached, ledger), budget, is_late=is_late), None
-    found = query.known(sight)
+    found = query.known(node_devices)
     if found is None:
         board = SearchSpace(reached, ledger)
         found = choose(query, board, budget, is_late=is_late)
         if isinstance(found, Chosen):
-            kept = _kept_on(board, reached, sight)
+            kept = _kept_on(board, reached, node_devices)
             found = msgspec.structs.replace(found, picks=tuple(packed(mask, kept) for mask in found.picks))
         if not isinstance(found, Exhausted) or (budget >= DEFAULT_BUDGET and not found.is_late):
-            query.keep(sight, _without_steps(found))
-    return found, sight
+            query.keep(node_devices, _without_steps(found))
+    return found, node_devices
 
 
 def known_answer(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger) -> Answer | None:
     """Return what `survey` returns, None where that takes time."""
-    sight = query.kept_sight(pools.on_node(node), ledger)
-    found = None if sight is None else query.known(sight)
+    node_devices = query.cached_node_devices(pools.on_node(node), ledger)
+    found = None if node_devices is None else query.known(node_devices)
     return None if found is None else _of_node(found, node, pools)
 
 
@@ -97,12 +97,12 @@ def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger)
     Only of devices that are alike others are chosen, which have had time to cool down.
     """
     reached = pools.on_node(node)
-    found, sight = _survey(query, reached, ledger, DEFAULT_BUDGET, never)
+    found, node_devices = _survey(query, reached, ledger, DEFAULT_BUDGET, never)
     if not isinstance(found, Chosen):
         return _of_node(found, node, pools)
     board, picks = SearchSpace(reached, ledger), found.picks
-    if sight is not None:
-        kept = _kept_on(board, reached, sight)
+    if node_devices is not None:
+        kept = _kept_on(board, reached, node_devices)
         picks = tuple(unpacked(mask, kept) for mask in picks)
     if ledger.cooldown:
         picks = avoid_cooldown(query, found.choice, picks, board, ledger.cooldown)
@@ -116,11 +116,11 @@ def _of_node(answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
     return answer
 
 
-def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], sight: NodeDevices) -> int:
+def _kept_on(board: SearchSpace, pools: tuple[PoolOnNode, ...], node_devices: NodeDevices) -> int:
     """Return the devices of the board that count."""
     if len(pools) == 1:
-        return sight.kept[0]
-    kept_of, mask = dict(zip(pools, sight.kept, strict=True)), 0
+        return node_devices.kept[0]
+    kept_of, mask = dict(zip(pools, node_devices.kept, strict=True)), 0
     for offset, pool, _ in board.pools:
         mask |= kept_of[pool] << offset
     return mask

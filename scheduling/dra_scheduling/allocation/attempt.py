@@ -200,14 +200,14 @@ def _bind(
                 numbers[place] = len(constraints)
                 constraints.append(compared.constraints[source])
         bound.append([numbers[place] for place in places if place in numbers])
-    for constraint, positions in chain(_admin_or_normal(trial, demands, part), _stock_rules(trial, demands, part)):
+    for constraint, positions in chain(_admin_or_normal(trial, demands, part), _capacity_rules(trial, demands, part)):
         for position in positions:
             bound[position].append(len(constraints))
         constraints.append(constraint)
     return constraints, bound
 
 
-def _stock_rules(
+def _capacity_rules(
     trial: AttemptState, demands: Sequence[Demand], part: Sequence[int]
 ) -> Iterator[tuple[Constraint, list[int]]]:
     """Yield what counters and capacities allow, each with the places of the normal requests that it binds."""

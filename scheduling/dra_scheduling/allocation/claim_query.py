@@ -1,4 +1,4 @@
-"""What the claims of one pod ask for, ready to be asked of many nodes: made once for all pods of a shape."""
+"""What the claims of one pod ask for, ready to be asked of many nodes: made once for all pods of a pod class."""
 
 from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple
@@ -12,7 +12,7 @@ from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeKey
 from dra_scheduling.devices.evaluation_budget import EvaluationBudget
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.devices.pool_signature import PoolSignature, outlook
+from dra_scheduling.devices.pool_signature import PoolSignature, claim_interest
 from dra_scheduling.devices.selector_evaluation import learn
 
 MAX_KEPT_FRAMES = 256
@@ -42,9 +42,9 @@ class ClaimQuery:
         "_frames",
         "asks",
         "attributes",
+        "claim_interest",
         "claims",
         "on_nodes",
-        "outlook",
         "rules",
         "wishes",
     )
@@ -56,7 +56,7 @@ class ClaimQuery:
         everyone = [ask for alternatives in self.asks for ask in alternatives]
         self.wishes = tuple(dict.fromkeys(ask.alternative.wish for ask in everyone))
         self.attributes = tuple(dict.fromkeys(source for ask in everyone for source in ask.sources))
-        self.outlook = outlook(
+        self.claim_interest = claim_interest(
             self.wishes, self.attributes, wants_taken=any(ask.alternative.is_admin for ask in everyone)
         )
         self.on_nodes = NodeAnswers()
@@ -80,38 +80,38 @@ class ClaimQuery:
         pace = EvaluationBudget(is_late)
         return all(learn(pool, self.wishes, pace) for pool in pools)
 
-    def kept_sight(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
+    def cached_node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
         """Return what a search for this sees of a node, None where that takes an evaluation to know."""
-        likenesses: list[PoolSignature] = []
+        signatures: list[PoolSignature] = []
         for pool in pools:
-            likeness = pool.kept_likeness(self.outlook, ledger)
-            if likeness is None or pool.pool.problem is not None:
+            signature = pool.cached_signature(self.claim_interest, ledger)
+            if signature is None or pool.pool.problem is not None:
                 return None
-            likenesses.append(likeness)
-        return self._sight_of(likenesses)
+            signatures.append(signature)
+        return self._node_devices_of(signatures)
 
-    def sight(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
+    def node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
         """Return what a search for this sees of a node, None where that would not say why a pool is not usable."""
         if any(pool.pool.problem is not None for pool in pools):
             return None
-        return self._sight_of([pool.likeness(self.outlook, ledger) for pool in pools])
+        return self._node_devices_of([pool.signature(self.claim_interest, ledger) for pool in pools])
 
-    def _sight_of(self, likenesses: Sequence[PoolSignature]) -> NodeDevices:
-        if len(likenesses) == 1 and len(self.attributes) <= 1:
-            return NodeDevices(likenesses[0].face, (likenesses[0].kept,))
-        values = [value for likeness in likenesses for column in likeness.values for value in column]
-        faces = [likeness.face for likeness in likenesses]
-        return NodeDevices((*faces, _equalities(values)), tuple(likeness.kept for likeness in likenesses))
+    def _node_devices_of(self, signatures: Sequence[PoolSignature]) -> NodeDevices:
+        if len(signatures) == 1 and len(self.attributes) <= 1:
+            return NodeDevices(signatures[0].content, (signatures[0].kept,))
+        values = [value for signature in signatures for column in signature.values for value in column]
+        contents = [signature.content for signature in signatures]
+        return NodeDevices((*contents, _equalities(values)), tuple(signature.kept for signature in signatures))
 
-    def known(self, sight: NodeDevices) -> Answer | None:
+    def known(self, node_devices: NodeDevices) -> Answer | None:
         """Return what a node gave that looks the same, its devices numbered as the sight says."""
-        return self._answers.get(sight.content)
+        return self._answers.get(node_devices.content)
 
-    def keep(self, sight: NodeDevices, answer: Answer) -> None:
+    def keep(self, node_devices: NodeDevices, answer: Answer) -> None:
         """Keep the answer of a node for all that look the same."""
         if len(self._answers) >= MAX_KEPT_ANSWERS:
             self._answers.clear()
-        self._answers[sight.content] = answer
+        self._answers[node_devices.content] = answer
 
 
 def _equalities(values: Iterable[AttributeKey]) -> tuple[int, ...]:

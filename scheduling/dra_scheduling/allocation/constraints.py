@@ -247,7 +247,7 @@ class SeenThrough:
         self._rule.rewind()
 
 
-def alike(device: int, distinctions: Iterable[int], everything: int) -> int:
+def equivalent(device: int, distinctions: Iterable[int], everything: int) -> int:
     """Return the devices of `everything` that no distinction tells from the given one, itself included."""
     same = everything
     for mask in distinctions:

@@ -112,9 +112,9 @@ def twins_of(asks: Sequence[FlatRequest], rules: Sequence[ConstraintRule]) -> li
             key = (asks[index].key, asks[index].rules)
             twins[index] = nearest.get(key, NO_TWIN)
             nearest[key] = index
-        shape = _shape(asks, block, rules)
-        twins[block[0]] = nearest_block.get(shape, NO_TWIN)
-        nearest_block[shape] = block[0]
+        frame = _frame(asks, block, rules)
+        twins[block[0]] = nearest_block.get(frame, NO_TWIN)
+        nearest_block[frame] = block[0]
     return twins
 
 
@@ -133,7 +133,7 @@ def _blocks(asks: Sequence[FlatRequest]) -> list[list[int]]:
     return sorted(blocks)
 
 
-def _shape(asks: Sequence[FlatRequest], block: list[int], rules: Sequence[ConstraintRule]) -> BlockKey:
+def _frame(asks: Sequence[FlatRequest], block: list[int], rules: Sequence[ConstraintRule]) -> BlockKey:
     bound: dict[int, list[int]] = {}
     for position, index in enumerate(block):
         for rule in asks[index].rules:

@@ -44,17 +44,17 @@ def sheet_of(board: SearchSpace) -> CounterSheet:
     left: list[int] = []
     drawers: list[Drawer] = []
     companies: list[tuple[int, ...]] = []
-    for number, (offset, pool, stock) in enumerate(board.pools):
+    for number, (offset, pool, free_devices) in enumerate(board.pools):
         profile = pool.profile
         place = {key: len(keys) + index for index, key in enumerate(profile.keys)}
         keys += [(number, key) for key in profile.keys]
-        left += stock.left
+        left += free_devices.left
         for spending in profile.spendings:
-            devices = (spending.devices & ~stock.charged) << offset
+            devices = (spending.devices & ~free_devices.charged) << offset
             if devices:
                 amounts = tuple((place[key], amount) for key, amount in spending.charge)
                 drawers.append(Drawer(devices=devices, amounts=amounts))
-        companies += [tuple(mask << offset for mask in groups) for groups in stock.allies if len(groups) > 1]
+        companies += [tuple(mask << offset for mask in groups) for groups in free_devices.allies if len(groups) > 1]
     users: list[dict[int, int]] = [{} for _ in keys]
     for drawer in drawers:
         for index, amount in drawer.amounts:

@@ -28,7 +28,7 @@ from typing import Protocol
 
 import msgspec
 
-from dra_scheduling.allocation.constraints import AdminOrNormal, Constraint, alike
+from dra_scheduling.allocation.constraints import AdminOrNormal, Constraint, equivalent
 from dra_scheduling.allocation.deadline import IsLate, never
 
 NO_TWIN = -1
@@ -144,11 +144,11 @@ class _Patience:
 
 class _Search:
     __slots__ = (
-        "_alike",
         "_can_touch",
         "_constraints",
         "_demands",
         "_distinctions",
+        "_equivalent",
         "_everything",
         "_failed",
         "_free",
@@ -169,7 +169,7 @@ class _Search:
         self._free = {demand.space: self._everything for demand in demands}
         self._picks = [0] * len(demands)
         self._rivals = _rivals(demands)
-        self._alike: dict[int, int] = {}
+        self._equivalent: dict[int, int] = {}
         self._distinctions = tuple(
             {demand.candidates: None for demand in demands}
             | {mask: None for constraint in constraints for mask in constraint.distinctions}
@@ -196,7 +196,7 @@ class _Search:
             if is_new:
                 entry = self._state(index, wanted, choices) if steps > STEPS_BEFORE_MEMORY else None
             is_dead = is_new and entry is not None and entry in self._failed
-            if not is_dead and choices.bit_count() >= wanted and self._has_outlook(index):
+            if not is_dead and choices.bit_count() >= wanted and self._can_complete(index):
                 if steps >= patience.until and patience.is_over(steps):
                     return NotFound(steps, is_exhausted=True)
                 steps += 1
@@ -212,7 +212,7 @@ class _Search:
                 last = trail.pop()
                 self._give_back(last)
                 index, wanted, entry = last.demand, last.wanted, last.entry
-                choices = last.choices & ~self._alike_to(last.device)
+                choices = last.choices & ~self._equivalent_to(last.device)
                 is_new = False
             else:
                 return NotFound(steps, is_exhausted=False)
@@ -226,7 +226,7 @@ class _Search:
             choices &= -first
         return choices
 
-    def _has_outlook(self, index: int) -> bool:
+    def _can_complete(self, index: int) -> bool:
         """Whether every later demand still has enough candidates, the rest of this one's wishes left aside."""
         for rivals in self._rivals[index]:
             left = rivals.candidates & self._free[rivals.space]
@@ -268,11 +268,11 @@ class _Search:
         for rule in reversed(self._demands[choice.demand].rules):
             self._constraints[rule].rewind()
 
-    def _alike_to(self, device: int) -> int:
+    def _equivalent_to(self, device: int) -> int:
         """Return the devices that would lead to the same end: alike, and not told apart by what was taken so far."""
-        same = self._alike.get(device)
+        same = self._equivalent.get(device)
         if same is None:
-            same = self._alike[device] = alike(device, self._distinctions, self._everything)
+            same = self._equivalent[device] = equivalent(device, self._distinctions, self._everything)
         if self._can_touch:
             touched = 0
             for constraint in self._constraints:

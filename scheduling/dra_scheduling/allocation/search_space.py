@@ -29,19 +29,19 @@ class SearchSpace:
         self.shareable = self.charged = 0
         self._verdicts: dict[DeviceCriteria, SelectorMasks] = {}
         self._available: dict[DeviceCriteria, int] = {}
-        self.lay_out(pools, lambda pool: pool.stock(ledger))
+        self.lay_out(pools, lambda pool: pool.free_devices(ledger))
 
-    def lay_out(self, pools: tuple[PoolOnNode, ...], stock_of: Callable[[PoolOnNode], FreeDevices]) -> None:
+    def lay_out(self, pools: tuple[PoolOnNode, ...], free_devices_of: Callable[[PoolOnNode], FreeDevices]) -> None:
         """Put more pools behind those that are there."""
         offset = self.pools[-1][0] + self.pools[-1][1].width if self.pools else 0
         for pool in sorted(pools, key=lambda pool: pool.has_conditions) if len(pools) > 1 else pools:
             if pool.pool.problem is not None:
                 self.broken.append(pool)
                 continue
-            stock = stock_of(pool)
-            self.pools.append((offset, pool, stock))
+            free_devices = free_devices_of(pool)
+            self.pools.append((offset, pool, free_devices))
             self.shareable |= pool.shareable << offset
-            self.charged |= stock.charged << offset
+            self.charged |= free_devices.charged << offset
             offset += pool.width
 
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
@@ -75,8 +75,8 @@ class SearchSpace:
         found = self._available.get(wish)
         if found is None:
             found = 0
-            for offset, pool, stock in self.pools:
-                found |= pool.available(wish, stock) << offset
+            for offset, pool, free_devices in self.pools:
+                found |= pool.available(wish, free_devices) << offset
             self._available[wish] = found
         return found
 
@@ -121,7 +121,11 @@ class SearchSpace:
 
     def rooms(self) -> dict[int, dict[str, int]]:
         """Return what is left of each capacity of the shareable devices, by number."""
-        return {offset + number: left for offset, _, stock in self.pools for number, left in stock.rooms.items()}
+        return {
+            offset + number: left
+            for offset, _, free_devices in self.pools
+            for number, left in free_devices.rooms.items()
+        }
 
     def parts(self, mask: int) -> Iterator[tuple[PoolOnNode, int]]:
         """Yield the pools of the devices in the mask, each with its own devices."""

@@ -90,17 +90,17 @@ def one_line(folded: tuple[FoldedReason, ...], nodes: int) -> str:
     """Return the sentence that a person reads on a pending pod: `0/5 nodes fit: on 3: insufficient cpu; ...`."""
     whole_pod = [reason.message for reason in folded if reason.nodes == 0]
     if whole_pod:
-        return told_once("; ".join(whole_pod), folded)
+        return without_repeated_hints("; ".join(whole_pod), folded)
     if not nodes:
         return "0/0 nodes fit: the cluster has no nodes"
     shown = [f"on {reason.nodes}: {reason.message}" for reason in folded[:SHOWN_REASONS]]
     rest = sum(reason.nodes for reason in folded[SHOWN_REASONS:])
     if rest:
         shown.append(f"on {rest}: {len(folded) - SHOWN_REASONS} other reasons")
-    return told_once(f"0/{nodes} nodes fit: {'; '.join(shown)}", folded)
+    return without_repeated_hints(f"0/{nodes} nodes fit: {'; '.join(shown)}", folded)
 
 
-def told_once(text: str, reasons: Iterable[FoldedReason]) -> str:
+def without_repeated_hints(text: str, reasons: Iterable[FoldedReason]) -> str:
     """Return a line that was made of these reasons without the repetitions of their asides."""
     for aside in dict.fromkeys(aside for reason in reasons for aside in reason.asides):
         # With the bracket, since a selector may go on where another one ends.

@@ -76,7 +76,7 @@ class Cluster:
         self._labels = NodeLabels(self.nodes)
         view = IndexedCluster(rules, self.placements.indexes, self._labels, self.changes)
         self._rulebook = Rulebook(rules, view, profile)
-        self.shapes = PodClassCache(features, rulebook=self._rulebook)
+        self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.inventory = Inventory(features, node_class_groups)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.features = features
@@ -156,7 +156,7 @@ class Cluster:
 
     def forget_answers(self) -> None:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""
-        self.shapes = PodClassCache(self.features, rulebook=self._rulebook)
+        self.pod_classes = PodClassCache(self.features, rulebook=self._rulebook)
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name."""

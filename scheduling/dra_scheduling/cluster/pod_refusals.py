@@ -19,18 +19,18 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers)
 
 
-def shape_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:
+def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:
     """Return what the pod asks of a node, or the first thing that keeps it from every node."""
-    return pod_refusal(cluster, pod, resolved) or cluster.shapes.shape_of(pod, resolved, cluster.classes)
+    return pod_refusal(cluster, pod, resolved) or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
 
 
 def may_be_helped(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> bool:
     """Whether changes of these kinds, by node, could make one of the nodes take the pod, as they were last judged."""
     resolved = usable_claims(cluster, pod)
-    shape = resolved if isinstance(resolved, Refusal) else shape_of(cluster, pod, resolved)
-    if isinstance(shape, Refusal):
+    pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+    if isinstance(pod_class, Refusal):
         return False
-    return any(shape.ranking.may_be_changed(node, change) for node, change in changes.items())
+    return any(pod_class.ranking.may_be_changed(node, change) for node, change in changes.items())
 
 
 def pod_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Refusal | None:

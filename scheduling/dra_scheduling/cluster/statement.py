@@ -168,8 +168,8 @@ class Statement:
         parts = self._parts
         devices = ClaimDevices(parts.pools, parts.ledger, parts.classes)
         evaluator = Evaluator(pod_class, parts.nodes, devices, budget, parts.changes)
-        pod_class.ranking.refresh(parts.nodes, parts.changes, evaluator.look)
-        found = pod_class.ranking.in_order(parts.changes, evaluator.look)
+        pod_class.ranking.refresh(parts.nodes, parts.changes, evaluator.evaluate)
+        found = pod_class.ranking.in_order(parts.changes, evaluator.evaluate)
         return (node for node in found if within is None or node in within)
 
     def restore(self, pod: Pod) -> None:

@@ -11,7 +11,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import shape_of, usable_claims
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
@@ -97,34 +97,36 @@ def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget) -> tuple[Outcome,
     resolved = usable_claims(cluster, pod)
     if isinstance(resolved, Refusal):
         return _waiting(pod, resolved), 0
-    shape = shape_of(cluster, pod, resolved)
-    if isinstance(shape, Refusal):
-        return _refused(pod, shape, _wake_of_claims(resolved)), 0
-    return _place(cluster, pod, resolved, shape, budget)
+    pod_class = class_of(cluster, pod, resolved)
+    if isinstance(pod_class, Refusal):
+        return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
+    return _place(cluster, pod, resolved, pod_class, budget)
 
 
 def _place(
-    cluster: Cluster, pod: Pod, resolved: ResolvedClaims, shape: PodClass, budget: SearchBudget
+    cluster: Cluster, pod: Pod, resolved: ResolvedClaims, pod_class: PodClass, budget: SearchBudget
 ) -> tuple[Outcome, int]:
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-    judge, ranking = Evaluator(shape, cluster.nodes, devices, budget, cluster.changes), shape.ranking
-    ranking.refresh(cluster.nodes, cluster.changes, judge.look)
+    evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
+    ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
     # What was found in time is not to be lost for the time that it takes to make sure of it.
-    judge.take_time()
+    evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     own = (state.node.name for _, state in cluster.nodes_made_for(pod))
-    best = next((node for node in own if ranking.takes(node, cluster.changes, judge.look)), None)
-    best = best or ranking.best(cluster.changes, judge.look)
+    best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
+    best = best or ranking.best(cluster.changes, evaluator.evaluate)
     if best is None:
         is_late = budget.is_late()
-        return _nowhere(cluster, pod, shape, _wake_of_claims(resolved), judge.steps, is_late=is_late), judge.steps
-    placement = find_placement(shape, cluster.nodes[best], devices)
+        return _nowhere(
+            cluster, pod, pod_class, _wake_of_claims(resolved), evaluator.steps, is_late=is_late
+        ), evaluator.steps
+    placement = find_placement(pod_class, cluster.nodes[best], devices)
     if not isinstance(placement, NodePlacement):
         msg = f"node {best} was found to fit {pod.key} and then refused it"
         raise TypeError(msg)
     assignment = _with_node_resources(cluster, _assignment(pod, best, resolved, placement))
     cluster.assume(assignment)
-    return assignment, judge.steps
+    return assignment, evaluator.steps
 
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
@@ -192,15 +194,17 @@ def _wake_of_claims(resolved: ResolvedClaims) -> ClusterEvent:
     return ClusterEvent.CLAIMS if resolved.claims else ClusterEvent.NOTHING
 
 
-def _nowhere(cluster: Cluster, pod: Pod, shape: PodClass, more: ClusterEvent, steps: int, *, is_late: bool) -> Outcome:
-    summary = shape.ranking.summary()
+def _nowhere(
+    cluster: Cluster, pod: Pod, pod_class: PodClass, more: ClusterEvent, steps: int, *, is_late: bool
+) -> Outcome:
+    summary = pod_class.ranking.summary()
     wake = summary.wake | more
     if summary.is_unknown:
         # No number that depends on the machine: the pod's condition would be written anew after every attempt.
         ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
         message = f"{ended}: {one_line(summary.folded, summary.nodes)}"
         return OutOfBudget(pod=pod, message=message, reasons=summary.folded, wake=wake, steps=steps)
-    if shape.extended:
+    if pod_class.extended:
         offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers
         refusal = over_limit_everywhere(pod, offers, cluster.classes)
         if refusal is not None:

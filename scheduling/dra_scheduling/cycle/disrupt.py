@@ -215,7 +215,7 @@ class Disruptor:
         options = WhatIfOptions(now=_moment(now), budget=budget)
         activity = NodeActivity(changed=self._changed, since=self._since)
         kept: list[Ineligible] = []
-        decision = next_decision(view, options, unrest=activity, first=self._turn, most=MOST_NODES, tell=kept.append)
+        decision = next_decision(view, options, activity=activity, first=self._turn, most=MOST_NODES, tell=kept.append)
         if decision is None:
             self._turn += MOST_NODES
             self._decides_at = now + self._interval

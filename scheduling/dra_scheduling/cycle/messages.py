@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, told_once
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_repeated_hints
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -55,7 +55,7 @@ def combine(outcome: Unschedulable, refused: Unschedulable | OutOfBudget) -> Uns
     reasons = (*outcome.reasons, *refused.reasons)
     return msgspec.structs.replace(
         outcome,
-        message=told_once(f"{outcome.message}; {refused.message}", reasons),
+        message=without_repeated_hints(f"{outcome.message}; {refused.message}", reasons),
         reasons=reasons,
         wake=outcome.wake | refused.wake,
     )

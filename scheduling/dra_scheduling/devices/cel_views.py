@@ -18,13 +18,13 @@ class Views:
     Not for longer: views are built faster than they are worth in memory, the answers being kept.
     """
 
-    __slots__ = ("_alike", "_built", "_devices", "_driver")
+    __slots__ = ("_built", "_devices", "_driver", "_equivalent")
 
     def __init__(self, driver: str, devices: tuple[Device, ...]) -> None:
         self._driver = driver
         self._devices = devices
         self._built: dict[int, DeviceView] = {}
-        self._alike: dict[frozenset[Read], tuple[int, ...]] = {}
+        self._equivalent: dict[frozenset[Read], tuple[int, ...]] = {}
 
     def told_apart(self, reads: frozenset[Read] | None, asked: int) -> Iterator[tuple[int, DeviceView]]:
         """Yield sets of devices that are all the same to an expression, each with one of them as it sees it.
@@ -49,12 +49,12 @@ class Views:
 
     def _sets(self, reads: frozenset[Read]) -> tuple[int, ...]:
         """Return the devices by what is read of them."""
-        found = self._alike.get(reads)
+        found = self._equivalent.get(reads)
         if found is None:
-            alike: dict[Hashable, int] = {}
+            equivalent: dict[Hashable, int] = {}
             for number, mark in enumerate(map(marks(self._driver, reads), self._devices)):
-                alike[mark] = alike.get(mark, 0) | 1 << number
-            found = self._alike[reads] = tuple(alike.values())
+                equivalent[mark] = equivalent.get(mark, 0) | 1 << number
+            found = self._equivalent[reads] = tuple(equivalent.values())
         return found
 
 

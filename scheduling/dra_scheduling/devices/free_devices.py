@@ -16,7 +16,7 @@ class Spending(msgspec.Struct, frozen=True, kw_only=True):
     charge: Charge
 
 
-class StockSignature:
+class AvailabilitySignature:
     """What the devices of a pool draw from counters, and with whom they do. One object stands for one content.
 
     `consumers` draw something, `sharers` draw from a set together with others, be it nothing.
@@ -49,7 +49,7 @@ class StockSignature:
         return mask
 
 
-NO_PROFILE = StockSignature(())
+NO_PROFILE = AvailabilitySignature(())
 
 
 class FreeDevices(msgspec.Struct, frozen=True, kw_only=True):

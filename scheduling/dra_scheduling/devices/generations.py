@@ -32,7 +32,7 @@ class Generation:
         "homes",
         "misread",
         "number",
-        "pieces",
+        "slices",
         "version",
         "views",
         "wide",
@@ -42,7 +42,7 @@ class Generation:
         self.number = number
         self._has_counters = features.has(PARTITIONABLE_DEVICES)
         self._has_groups = features.has(COMPATIBILITY_GROUPS)
-        self.pieces: dict[str, IndexedSlice] = {}
+        self.slices: dict[str, IndexedSlice] = {}
         self.counts: dict[int, int] = {}
         self.homes: dict[str, tuple[IndexedSlice, ...]] = {}
         self.clashing: set[str] = set()
@@ -55,44 +55,44 @@ class Generation:
         self.wide: dict[Placements, dict[str, IndexedSlice]] = {}
         self.views: dict[tuple[tuple[str, int], ...], PoolOnNode] = {}
 
-    def add(self, piece: IndexedSlice) -> None:
+    def add(self, indexed_slice: IndexedSlice) -> None:
         """Take in a slice that is not there yet."""
         self.forget_views()
-        self.pieces[piece.name] = piece
+        self.slices[indexed_slice.name] = indexed_slice
         if self._has_counters:
-            self.counters.add(piece.content.spec.shared_counters, piece.devices)
-        declared = piece.content.spec.pool.resource_slice_count
+            self.counters.add(indexed_slice.content.spec.shared_counters, indexed_slice.devices)
+        declared = indexed_slice.content.spec.pool.resource_slice_count
         self.counts[declared] = self.counts.get(declared, 0) + 1
-        if not self._has_groups and any(map(has_groups, piece.devices)):
-            self.misread.add(piece.name)
-        alone = (piece,)
-        for device in piece.devices:
+        if not self._has_groups and any(map(has_groups, indexed_slice.devices)):
+            self.misread.add(indexed_slice.name)
+        alone = (indexed_slice,)
+        for device in indexed_slice.devices:
             others = self.homes.get(device.name)
             if others:
                 self.clashing.add(device.name)
-            self.homes[device.name] = (*others, piece) if others else alone
-        if piece.reach.is_everywhere:
-            self.wide.setdefault(piece.placements, {})[piece.name] = piece
-        for node in piece.reach.nodes:
-            self.anchored.setdefault(node, {})[piece.name] = piece
+            self.homes[device.name] = (*others, indexed_slice) if others else alone
+        if indexed_slice.reach.is_everywhere:
+            self.wide.setdefault(indexed_slice.placements, {})[indexed_slice.name] = indexed_slice
+        for node in indexed_slice.reach.nodes:
+            self.anchored.setdefault(node, {})[indexed_slice.name] = indexed_slice
 
-    def remove(self, piece: IndexedSlice) -> None:
+    def remove(self, indexed_slice: IndexedSlice) -> None:
         """Let a slice go that is there."""
         self.forget_views()
-        del self.pieces[piece.name]
+        del self.slices[indexed_slice.name]
         if self._has_counters:
-            self.counters.remove(piece.content.spec.shared_counters, piece.devices)
-        declared = piece.content.spec.pool.resource_slice_count
+            self.counters.remove(indexed_slice.content.spec.shared_counters, indexed_slice.devices)
+        declared = indexed_slice.content.spec.pool.resource_slice_count
         self.counts[declared] -= 1
         if not self.counts[declared]:
             del self.counts[declared]
-        self.misread.discard(piece.name)
-        for name in {device.name for device in piece.devices}:
-            self._leave_home(name, piece)
-        if piece.reach.is_everywhere:
-            _take_out(self.wide, piece.placements, piece)
-        for node in piece.reach.nodes:
-            _take_out(self.anchored, node, piece)
+        self.misread.discard(indexed_slice.name)
+        for name in {device.name for device in indexed_slice.devices}:
+            self._leave_home(name, indexed_slice)
+        if indexed_slice.reach.is_everywhere:
+            _take_out(self.wide, indexed_slice.placements, indexed_slice)
+        for node in indexed_slice.reach.nodes:
+            _take_out(self.anchored, node, indexed_slice)
 
     def forget_views(self) -> None:
         """Drop what nodes see: the slices, or the taints on their devices, changed."""
@@ -109,8 +109,8 @@ class Generation:
         if self.clashing:
             return PoolProblem(INVALID, f"it has two devices called {min(self.clashing)}", self._has_missing_slices)
         expected = next(iter(self.counts))
-        if len(self.pieces) != expected:
-            seen = f"{len(self.pieces)} of {expected} slices of generation {self.number} seen"
+        if len(self.slices) != expected:
+            seen = f"{len(self.slices)} of {expected} slices of generation {self.number} seen"
             return PoolProblem(INCOMPLETE, f"it is being updated, {seen}", self._has_missing_slices)
         if self.misread:
             # Its other devices might draw from a counter set together with devices that do not go with them.
@@ -120,7 +120,7 @@ class Generation:
 
     @property
     def _has_missing_slices(self) -> bool:
-        return len(self.pieces) < max(self.counts)
+        return len(self.slices) < max(self.counts)
 
     def is_seen_from(self, place: NodePlace) -> bool:
         """Whether the node reaches any of the slices."""
@@ -142,20 +142,23 @@ class Generation:
 
     def view(self, pool: "Pool", place: NodePlace) -> PoolOnNode:
         """Return the pool as the node sees it; nodes that reach the same devices get the same object."""
-        seen = [(piece, piece.visible_on(place)) for piece in self.anchored.get(place.name, {}).values()]
-        for placements, pieces in self.wide.items():
+        seen = [
+            (indexed_slice, indexed_slice.visible_on(place))
+            for indexed_slice in self.anchored.get(place.name, {}).values()
+        ]
+        for placements, slices in self.wide.items():
             reached = reached_from(placements, place)
             if reached:
-                seen += [(piece, reached & piece.everything) for piece in pieces.values()]
+                seen += [(indexed_slice, reached & indexed_slice.everything) for indexed_slice in slices.values()]
         seen = sorted((pair for pair in seen if pair[1]), key=lambda pair: pair[0].name)
-        content = tuple((piece.name, mask) for piece, mask in seen)
+        content = tuple((indexed_slice.name, mask) for indexed_slice, mask in seen)
         found = self.views.get(content)
         if found is None:
             found = self.views[content] = PoolOnNode(pool.key, pool, _line_up(seen), pool.features)
         return found
 
-    def _leave_home(self, name: str, piece: IndexedSlice) -> None:
-        others = tuple(home for home in self.homes[name] if home is not piece)
+    def _leave_home(self, name: str, indexed_slice: IndexedSlice) -> None:
+        others = tuple(home for home in self.homes[name] if home is not indexed_slice)
         if others:
             self.homes[name] = others
         else:
@@ -201,7 +204,7 @@ class Pool:
         return EVERY_NODE if self.wide else Reach(frozenset(self.nodes))
 
     @property
-    def standing(self) -> tuple[int, str]:
+    def validity(self) -> tuple[int, str]:
         """What changes for every node of the pool at once: its generation, and whether it is complete and valid."""
         return self.current.number, self.problem.reason if self.problem is not None else ""
 
@@ -223,10 +226,10 @@ class Pool:
             self._counter_stamp = (taken.stamp, self.version)
         return self._counter_state
 
-    def pieces(self) -> Iterator[IndexedSlice]:
+    def slices(self) -> Iterator[IndexedSlice]:
         """Yield all slices, obsolete ones too."""
         for generation in self._generations.values():
-            yield from generation.pieces.values()
+            yield from generation.slices.values()
 
     def is_seen_from(self, place: NodePlace) -> bool:
         """Whether the node reaches any slice, an obsolete one too: then those that are not seen yet may be for it."""
@@ -246,23 +249,23 @@ class Pool:
         for generation in self._generations.values():
             generation.forget_views()
 
-    def add(self, piece: IndexedSlice) -> None:
+    def add(self, indexed_slice: IndexedSlice) -> None:
         """Take in a slice that is not there yet."""
-        number = piece.content.spec.pool.generation
-        self._generations.setdefault(number, Generation(number, self.features)).add(piece)
-        self.wide += piece.reach.is_everywhere
-        for node in piece.reach.nodes:
+        number = indexed_slice.content.spec.pool.generation
+        self._generations.setdefault(number, Generation(number, self.features)).add(indexed_slice)
+        self.wide += indexed_slice.reach.is_everywhere
+        for node in indexed_slice.reach.nodes:
             self.nodes[node] = self.nodes.get(node, 0) + 1
         self._look_again()
 
-    def remove(self, piece: IndexedSlice) -> None:
+    def remove(self, indexed_slice: IndexedSlice) -> None:
         """Let a slice go that is there."""
-        number = piece.content.spec.pool.generation
-        self._generations[number].remove(piece)
-        if not self._generations[number].pieces:
+        number = indexed_slice.content.spec.pool.generation
+        self._generations[number].remove(indexed_slice)
+        if not self._generations[number].slices:
             del self._generations[number]
-        self.wide -= piece.reach.is_everywhere
-        for node in piece.reach.nodes:
+        self.wide -= indexed_slice.reach.is_everywhere
+        for node in indexed_slice.reach.nodes:
             self.nodes[node] -= 1
             if not self.nodes[node]:
                 del self.nodes[node]
@@ -298,19 +301,19 @@ class SupersededPool:
         return self._pool.counter_state(taken)
 
 
-def _take_out(groups: dict[K, dict[str, IndexedSlice]], key: K, piece: IndexedSlice) -> None:
+def _take_out(groups: dict[K, dict[str, IndexedSlice]], key: K, indexed_slice: IndexedSlice) -> None:
     """Remove a slice from its group, and the group with the last one."""
-    del groups[key][piece.name]
+    del groups[key][indexed_slice.name]
     if not groups[key]:
         del groups[key]
 
 
 def _line_up(seen: list[tuple[IndexedSlice, int]]) -> tuple[SliceOnNode, ...]:
-    sights, offset = [], 0
-    for piece, mask in seen:
-        sights.append(SliceOnNode(piece=piece, visible=mask, offset=offset))
-        offset += len(piece.devices)
-    return tuple(sights)
+    slice_views, offset = [], 0
+    for indexed_slice, mask in seen:
+        slice_views.append(SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset))
+        offset += len(indexed_slice.devices)
+    return tuple(slice_views)
 
 
 def number_of(home: IndexedSlice, name: str) -> int:

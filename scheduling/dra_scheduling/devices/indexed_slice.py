@@ -215,7 +215,7 @@ class IndexedSlice:
         """Return where the device can be reached."""
         return self.placements if isinstance(self.placements, DevicePlacement) else self.placements[number]
 
-    def judge(self, program: Program, asked: int) -> tuple[int, int]:
+    def evaluate(self, program: Program, asked: int) -> tuple[int, int]:
         """Return which of the asked devices the program selects, and on which it fails.
 
         Every device is evaluated at most once a program, and only when somebody asks for it.

@@ -13,17 +13,23 @@ from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, der
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
 from dra_scheduling.devices.consumable_capacity import Amounts, portion, room, satisfies
-from dra_scheduling.devices.free_devices import NO_PROFILE, FreeDevices, Spending, StockSignature
+from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
 from dra_scheduling.devices.indexed_slice import MAX_KEPT_ANSWERS, DevicePlacement, IndexedSlice, SliceTaints
 from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger, TakenDevices
 from dra_scheduling.devices.partitionable_devices import CounterState
-from dra_scheduling.devices.pool_signature import InterestedClaims, PoolContent, PoolSignature, exact_face, likeness_of
+from dra_scheduling.devices.pool_signature import (
+    InterestedClaims,
+    PoolContent,
+    PoolSignature,
+    exact_content,
+    signature_of,
+)
 from dra_scheduling.devices.selections import DeviceCriteria, Selection, SelectorMasks
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device
 
-MAX_KEPT_FACES = 16
-"""Every node keeps its faces, so that they are few; one is made anew in some microseconds."""
+MAX_KEPT_CONTENTS = 16
+"""Every node keeps its contents, so that they are few; one is made anew in some microseconds."""
 K = TypeVar("K")
 V = TypeVar("V")
 
@@ -59,14 +65,14 @@ class PoolState(Protocol):
 
 
 @lru_cache(maxsize=4096)
-def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) -> StockSignature:
-    return StockSignature(spendings, companies)
+def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) -> AvailabilitySignature:
+    return AvailabilitySignature(spendings, companies)
 
 
 class SliceOnNode(msgspec.Struct, frozen=True, kw_only=True):
     """A slice of the pool of which the node reaches the devices in `visible`; its bits start at `offset`."""
 
-    piece: IndexedSlice
+    indexed_slice: IndexedSlice
     visible: int
     offset: int
 
@@ -78,15 +84,15 @@ class PoolOnNode:
     """
 
     __slots__ = (
-        "_faces",
+        "_contents",
         "_features",
+        "_free_devices",
         "_groups",
         "_likenesses",
         "_offsets",
         "_portions",
         "_selected",
         "_stamp",
-        "_stock",
         "_verdicts",
         "everything",
         "has_conditions",
@@ -95,34 +101,34 @@ class PoolOnNode:
         "pool",
         "profile",
         "shareable",
-        "sights",
+        "slice_views",
         "width",
     )
 
-    def __init__(self, key: PoolKey, pool: PoolState, sights: tuple[SliceOnNode, ...], features: Features) -> None:
+    def __init__(self, key: PoolKey, pool: PoolState, slice_views: tuple[SliceOnNode, ...], features: Features) -> None:
         self.key = key
         self.pool = pool
-        self.sights = sights
-        self.width = sights[-1].offset + len(sights[-1].piece.devices) if sights else 0
+        self.slice_views = slice_views
+        self.width = slice_views[-1].offset + len(slice_views[-1].indexed_slice.devices) if slice_views else 0
         self.everything = self.pinned = self.shareable = 0
-        for sight in sights:
-            self.everything |= sight.visible << sight.offset
-            self.pinned |= (sight.visible & sight.piece.pinned) << sight.offset
-            self.shareable |= (sight.visible & sight.piece.shareable) << sight.offset
-        self.has_conditions = any(sight.piece.has_conditions for sight in sights)
+        for slice_view in slice_views:
+            self.everything |= slice_view.visible << slice_view.offset
+            self.pinned |= (slice_view.visible & slice_view.indexed_slice.pinned) << slice_view.offset
+            self.shareable |= (slice_view.visible & slice_view.indexed_slice.shareable) << slice_view.offset
+        self.has_conditions = any(slice_view.indexed_slice.has_conditions for slice_view in slice_views)
         self.profile = NO_PROFILE
-        if any(sight.piece.charges for sight in sights):
-            self.profile = _profile(_spendings(sights), companies_of(_sharers(sights)))
+        if any(slice_view.indexed_slice.charges for slice_view in slice_views):
+            self.profile = _profile(_spendings(slice_views), companies_of(_sharers(slice_views)))
         self._features = features
         self._verdicts: dict[DeviceCriteria, SelectorMasks] = {}
         self._selected: dict[Selection, tuple[int, int]] = {}
         self._portions: dict[DeviceCriteria, dict[int, Amounts]] = {}
         self._groups: dict[AttributeSource, dict[AttributeKey, int]] = {}
-        self._faces: dict[InterestedClaims, tuple[FreeDevices, PoolContent]] = {}
+        self._contents: dict[InterestedClaims, tuple[FreeDevices, PoolContent]] = {}
         self._likenesses: dict[InterestedClaims, tuple[FreeDevices, PoolSignature]] = {}
-        self._offsets = [sight.offset for sight in sights]
+        self._offsets = [slice_view.offset for slice_view in slice_views]
         self._stamp: tuple[object, object] | None = None
-        self._stock = FreeDevices(free=0)
+        self._free_devices = FreeDevices(free=0)
 
     def knows(self, wish: DeviceCriteria) -> bool:
         """Whether it is known what the wish means of the devices."""
@@ -133,21 +139,21 @@ class PoolOnNode:
         found = self._verdicts.get(wish)
         if found is None:
             _bound(self._verdicts)
-            found = self._verdicts[wish] = self._judge(wish)
+            found = self._verdicts[wish] = self._evaluate(wish)
         return found
 
-    def stock(self, ledger: Ledger) -> FreeDevices:
+    def free_devices(self, ledger: Ledger) -> FreeDevices:
         """Return what is to be had."""
         taken = ledger.taken(self.key)
         stamp = self._stamp
         now = None if taken is None else taken.stamp
         version = self.pool.version if self.profile is not NO_PROFILE else None
         if stamp is None or stamp[0] is not now or stamp[1] is not version:
-            self._stock = self.stock_with(taken)
+            self._free_devices = self.free_devices_with(taken)
             self._stamp = (now, version)
-        return self._stock
+        return self._free_devices
 
-    def stock_with(self, taken: TakenDevices | None) -> FreeDevices:
+    def free_devices_with(self, taken: TakenDevices | None) -> FreeDevices:
         """Return what is to be had where this is taken; nothing is kept."""
         free, charged = self.everything, 0
         if taken is not None:
@@ -176,22 +182,22 @@ class PoolOnNode:
             exhausted=exhausted,
         )
 
-    def roomy(self, wish: DeviceCriteria, stock: FreeDevices) -> int:
+    def roomy(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the shareable devices that have room for what the wish takes of them."""
         if not self.shareable:
             return 0
         mask = 0
         for number, amounts in self.portions(wish).items():
-            left = stock.rooms[number]
+            left = free_devices.rooms[number]
             if all(amount <= left[name] for name, amount in amounts):
                 mask |= 1 << number
         return mask
 
-    def available(self, wish: DeviceCriteria, stock: FreeDevices) -> int:
+    def available(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the devices that the wish could be given now."""
-        usable = self.verdict(wish).usable & stock.free
+        usable = self.verdict(wish).usable & free_devices.free
         if self.shareable:
-            usable &= ~self.shareable | self.roomy(wish, stock)
+            usable &= ~self.shareable | self.roomy(wish, free_devices)
         return usable
 
     def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:
@@ -206,33 +212,33 @@ class PoolOnNode:
                     found[number] = amounts
         return found
 
-    def kept_likeness(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature | None:
-        """Return the likeness if it was asked for before and nothing was taken or freed since."""
+    def cached_signature(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature | None:
+        """Return the signature if it was asked for before and nothing was taken or freed since."""
         known = self._likenesses.get(asking)
-        return known[1] if known is not None and known[0] is self.stock(ledger) else None
+        return known[1] if known is not None and known[0] is self.free_devices(ledger) else None
 
-    def likeness(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature:
+    def signature(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature:
         """Return what a search for this sees here, whatever the devices and their values are called."""
-        stock = self.stock(ledger)
+        free_devices = self.free_devices(ledger)
         known = self._likenesses.get(asking)
-        if known is not None and known[0] is stock:
+        if known is not None and known[0] is free_devices:
             return known[1]
-        if len(self._likenesses) >= MAX_KEPT_FACES:
+        if len(self._likenesses) >= MAX_KEPT_CONTENTS:
             self._likenesses.clear()
-        found = likeness_of(self, asking, stock)
-        self._likenesses[asking] = (stock, found)
+        found = signature_of(self, asking, free_devices)
+        self._likenesses[asking] = (free_devices, found)
         return found
 
-    def face_with(self, asking: InterestedClaims, stock: FreeDevices) -> PoolContent:
-        """Return what a search for this sees where that is to be had: pools with one face can be decided once."""
-        known = self._faces.get(asking)
-        if known is not None and known[0] is stock:
+    def content_with(self, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
+        """Return what a search for this sees where that is to be had: pools with one content can be decided once."""
+        known = self._contents.get(asking)
+        if known is not None and known[0] is free_devices:
             return known[1]
-        if len(self._faces) >= MAX_KEPT_FACES:
-            self._faces.clear()
-        face = exact_face(self, asking, stock)
-        self._faces[asking] = (stock, face)
-        return face
+        if len(self._contents) >= MAX_KEPT_CONTENTS:
+            self._contents.clear()
+        content = exact_content(self, asking, free_devices)
+        self._contents[asking] = (free_devices, content)
+        return content
 
     def groups(self, source: AttributeSource) -> dict[AttributeKey, int]:
         """Return the devices by their values of an attribute; those without it are in no group.
@@ -253,9 +259,9 @@ class PoolOnNode:
     def needing(self, mask: int) -> dict[str, int]:
         """Return how many devices of the mask need each feature that is off."""
         counts: dict[str, int] = {}
-        for sight in self.sights:
-            for name, devices in sight.piece.needs.items():
-                count = (mask & (devices << sight.offset)).bit_count()
+        for slice_view in self.slice_views:
+            for name, devices in slice_view.indexed_slice.needs.items():
+                count = (mask & (devices << slice_view.offset)).bit_count()
                 if count:
                     counts[name] = counts.get(name, 0) + count
         return counts
@@ -263,9 +269,9 @@ class PoolOnNode:
     def failures(self, selection: Selection, mask: int) -> Iterator[tuple[int, str]]:
         """Yield the failing program's index and its error for each device of the mask that the selection failed on."""
         for number in members(mask & self._select(selection)[1]):
-            sight, inner = self._place(number)
+            slice_view, inner = self._place(number)
             for index, program in enumerate(selection.programs):
-                text = sight.piece.error_text(program, inner)
+                text = slice_view.indexed_slice.error_text(program, inner)
                 if text:
                     yield index, text
                     break
@@ -279,42 +285,42 @@ class PoolOnNode:
 
     def device(self, number: int) -> Device:
         """Return the device behind a bit."""
-        sight, inner = self._place(number)
-        return sight.piece.devices[inner]
+        slice_view, inner = self._place(number)
+        return slice_view.indexed_slice.devices[inner]
 
     def placement(self, number: int) -> DevicePlacement:
         """Return where the device behind a bit can be reached."""
-        sight, inner = self._place(number)
-        return sight.piece.placement(inner)
+        slice_view, inner = self._place(number)
+        return slice_view.indexed_slice.placement(inner)
 
     def _place(self, number: int) -> tuple[SliceOnNode, int]:
-        sight = self.sights[bisect_right(self._offsets, number) - 1]
-        return sight, number - sight.offset
+        slice_view = self.slice_views[bisect_right(self._offsets, number) - 1]
+        return slice_view, number - slice_view.offset
 
     def _select(self, selection: Selection) -> tuple[int, int]:
         found = self._selected.get(selection)
         if found is None:
             _bound(self._selected)
             selected = failed = 0
-            for sight in self.sights:
-                chosen, wrong = sight.visible, 0
+            for slice_view in self.slice_views:
+                chosen, wrong = slice_view.visible, 0
                 for program in selection.programs:
-                    chosen, errors = sight.piece.judge(program, chosen)
+                    chosen, errors = slice_view.indexed_slice.evaluate(program, chosen)
                     wrong |= errors
-                selected |= chosen << sight.offset
-                failed |= wrong << sight.offset
+                selected |= chosen << slice_view.offset
+                failed |= wrong << slice_view.offset
             found = self._selected[selection] = (selected, failed)
         return found
 
-    def _judge(self, wish: DeviceCriteria) -> SelectorMasks:
+    def _evaluate(self, wish: DeviceCriteria) -> SelectorMasks:
         selected, failed = self._select(wish.selection)
         closed = 0
         taints: dict[SliceTaints, int] = {}
-        for sight in self.sights:
-            closed |= sight.piece.unusable << sight.offset
-            if sight.piece.taints:
-                for taint, devices in sight.piece.closed_to(wish.tolerations).items():
-                    taints[taint] = taints.get(taint, 0) | devices << sight.offset
+        for slice_view in self.slice_views:
+            closed |= slice_view.indexed_slice.unusable << slice_view.offset
+            if slice_view.indexed_slice.taints:
+                for taint, devices in slice_view.indexed_slice.closed_to(wish.tolerations).items():
+                    taints[taint] = taints.get(taint, 0) | devices << slice_view.offset
         lacking = self._lacking(wish, selected)
         matching = selected & ~lacking
         tainted = reduce(or_, taints.values(), 0)
@@ -343,9 +349,9 @@ class PoolOnNode:
     def _held(self, taken: TakenDevices) -> tuple[int, int]:
         """Return the devices that somebody has for himself, and those that are shared."""
         dedicated = shared = 0
-        for sight in self.sights:
-            bit = 1 << sight.offset
-            for device in sight.piece.devices:
+        for slice_view in self.slice_views:
+            bit = 1 << slice_view.offset
+            for device in slice_view.indexed_slice.devices:
                 if device.name in taken.dedicated:
                     dedicated |= bit
                 if device.name in taken.shared:
@@ -358,20 +364,20 @@ class PoolOnNode:
         return room(device, self.key.driver, taken.consumed(device.name) if taken is not None else {})
 
 
-def _spendings(sights: Sequence[SliceOnNode]) -> tuple[Spending, ...]:
+def _spendings(slice_views: Sequence[SliceOnNode]) -> tuple[Spending, ...]:
     found: dict[Charge, int] = {}
-    for sight in sights:
-        for number, charge in enumerate(sight.piece.charges):
-            if charge and sight.visible >> number & 1:
-                found[charge] = found.get(charge, 0) | 1 << sight.offset + number
+    for slice_view in slice_views:
+        for number, charge in enumerate(slice_view.indexed_slice.charges):
+            if charge and slice_view.visible >> number & 1:
+                found[charge] = found.get(charge, 0) | 1 << slice_view.offset + number
     return tuple(Spending(devices=mask, charge=charge) for charge, mask in sorted(found.items()))
 
 
-def _sharers(sights: Sequence[SliceOnNode]) -> Iterator[tuple[int, Memberships]]:
-    for sight in sights:
-        for number, memberships in enumerate(sight.piece.memberships):
-            if memberships and sight.visible >> number & 1:
-                yield 1 << sight.offset + number, memberships
+def _sharers(slice_views: Sequence[SliceOnNode]) -> Iterator[tuple[int, Memberships]]:
+    for slice_view in slice_views:
+        for number, memberships in enumerate(slice_view.indexed_slice.memberships):
+            if memberships and slice_view.visible >> number & 1:
+                yield 1 << slice_view.offset + number, memberships
 
 
 def _bound(kept: dict[K, V]) -> None:

@@ -33,22 +33,22 @@ class PoolIndex:
     def __init__(self, features: Features = DEFAULT_FEATURES) -> None:
         self.features = features
         self._rules: dict[str, DeviceTaintRule] = {}
-        self._pieces: dict[str, IndexedSlice] = {}
+        self._slices: dict[str, IndexedSlice] = {}
         self._pools: dict[PoolKey, Pool] = {}
         self._anchored: dict[str, set[PoolKey]] = {}
         self._wide: set[PoolKey] = set()
         self._on_node: dict[str, tuple[PoolOnNode, ...]] = {}
 
-    def apply(self, piece: ResourceSlice) -> Reach:
+    def apply(self, indexed_slice: ResourceSlice) -> Reach:
         """Add a slice, or replace the one of its name; return the nodes that this may concern."""
-        known = self._pieces.get(piece.metadata.name)
-        if known is not None and known.content.spec == piece.spec:
+        known = self._slices.get(indexed_slice.metadata.name)
+        if known is not None and known.content.spec == indexed_slice.spec:
             return NO_NODE
-        return self._exchange(known, IndexedSlice(piece, self.features, self._rules_in_order()))
+        return self._exchange(known, IndexedSlice(indexed_slice, self.features, self._rules_in_order()))
 
     def remove(self, slice_name: str) -> Reach:
         """Let a slice go; return the nodes that this may concern."""
-        known = self._pieces.get(slice_name)
+        known = self._slices.get(slice_name)
         return NO_NODE if known is None else self._exchange(known, None)
 
     def apply_rule(self, rule: DeviceTaintRule) -> Reach:
@@ -161,33 +161,33 @@ class PoolIndex:
         return homes[0] if homes else None
 
     def _exchange(self, old: IndexedSlice | None, new: IndexedSlice | None) -> Reach:
-        exchanged = [piece for piece in (old, new) if piece is not None]
-        keys = {piece.key for piece in exchanged}
-        before = {key: self._pools[key].standing for key in keys if key in self._pools}
+        exchanged = [indexed_slice for indexed_slice in (old, new) if indexed_slice is not None]
+        keys = {indexed_slice.key for indexed_slice in exchanged}
+        before = {key: self._pools[key].validity for key in keys if key in self._pools}
         touched = NO_NODE
-        for piece in exchanged:
-            has_counters = piece.charges or piece.content.spec.shared_counters
-            touched |= self.reach_of(piece.key) if has_counters else piece.reach
+        for indexed_slice in exchanged:
+            has_counters = indexed_slice.charges or indexed_slice.content.spec.shared_counters
+            touched |= self.reach_of(indexed_slice.key) if has_counters else indexed_slice.reach
         if old is not None:
-            del self._pieces[old.name]
+            del self._slices[old.name]
             self._pools[old.key].remove(old)
         if new is not None:
-            self._pieces[new.name] = new
+            self._slices[new.name] = new
             self._pools.setdefault(new.key, Pool(new.key, self.features)).add(new)
         for key in keys:
-            if self._pools[key].standing != before.get(key) or self._pools[key].totals:
+            if self._pools[key].validity != before.get(key) or self._pools[key].totals:
                 touched |= self._pools[key].reach
-        for piece in exchanged:
-            self._register(piece)
+        for indexed_slice in exchanged:
+            self._register(indexed_slice)
         self._forget(touched)
         return touched
 
-    def _register(self, piece: IndexedSlice) -> None:
+    def _register(self, indexed_slice: IndexedSlice) -> None:
         """Make the indexes by node say what is now true of the pool of a slice that came or went."""
-        pool = self._pools.get(piece.key)
+        pool = self._pools.get(indexed_slice.key)
         if pool is None:
             return
-        for node in piece.reach.nodes:
+        for node in indexed_slice.reach.nodes:
             if node in pool.nodes:
                 self._anchored.setdefault(node, set()).add(pool.key)
             elif node in self._anchored:
@@ -210,11 +210,11 @@ class PoolIndex:
         """Taint anew what the changed rules select; return its reach."""
         rules = self._rules_in_order()
         touched = NO_NODE
-        for piece in self._pieces.values():
-            if any(piece.is_selected_by(rule) for rule in changed):
-                piece.follow(rules)
-                self._pools[piece.key].forget_views()
-                touched |= self.reach_of(piece.key)
+        for indexed_slice in self._slices.values():
+            if any(indexed_slice.is_selected_by(rule) for rule in changed):
+                indexed_slice.follow(rules)
+                self._pools[indexed_slice.key].forget_views()
+                touched |= self.reach_of(indexed_slice.key)
         self._forget(touched)
         return touched
 

@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.bits import packed
 from dra_scheduling.devices.consumable_capacity import Amounts
-from dra_scheduling.devices.free_devices import NO_PROFILE, FreeDevices, StockSignature
+from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices
 from dra_scheduling.devices.selections import DeviceCriteria, SelectorMasks
 from dra_scheduling.model.ids import PoolKey
 
@@ -17,7 +17,7 @@ LARGEST_TO_PACK = 64
 
 
 class InterestedClaims(Protocol):
-    """What a face is about: the wishes of a pod's claims, and the attributes that their constraints compare."""
+    """What a content is about: the wishes of a pod's claims, and the attributes that their constraints compare."""
 
     @property
     def wishes(self) -> Sequence[DeviceCriteria]:
@@ -39,12 +39,12 @@ class SeenPool(Protocol):
     width: int
     has_conditions: bool
     shareable: int
-    profile: StockSignature
+    profile: AvailabilitySignature
 
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
         """Return what the wish means of the devices, whoever has them."""
 
-    def available(self, wish: DeviceCriteria, stock: FreeDevices) -> int:
+    def available(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the devices that the wish could be given now."""
 
     def portions(self, wish: DeviceCriteria) -> Mapping[int, Amounts]:
@@ -68,24 +68,24 @@ class ClaimInterest:
 
 
 class PoolContent:
-    """Pools with one face give the same answers; faces are told apart by identity."""
+    """Pools with one content give the same answers; contents are told apart by identity."""
 
     __slots__ = ()
 
 
 class PoolSignature(NamedTuple):
-    """A face of the devices that count (`kept`), numbered by their places among them, without the names of values.
+    """A content of the devices that count (`kept`), numbered by their places among them, without the names of values.
 
-    `values` are those names, attribute by attribute, in the order of the groups of devices in the face.
+    `values` are those names, attribute by attribute, in the order of the groups of devices in the content.
     """
 
-    face: PoolContent
+    content: PoolContent
     kept: int
     values: tuple[tuple[AttributeKey, ...], ...]
 
 
 @lru_cache(maxsize=4096)
-def outlook(
+def claim_interest(
     wishes: tuple[DeviceCriteria, ...], attributes: tuple[AttributeSource, ...], *, wants_taken: bool
 ) -> ClaimInterest:
     """Return the outlook of this content."""
@@ -93,21 +93,23 @@ def outlook(
 
 
 @lru_cache(maxsize=65_536)
-def _face_of(content: Hashable) -> PoolContent:  # noqa: ARG001 - the cache keeps one face for each content
+def _interned_content(content: Hashable) -> PoolContent:  # noqa: ARG001 - the cache keeps one content for each content
     return PoolContent()
 
 
-def exact_face(pool: SeenPool, asking: InterestedClaims, stock: FreeDevices) -> PoolContent:
-    """Return the face of the pool with every device at its place."""
-    answers = tuple((pool.verdict(wish), pool.available(wish, stock)) for wish in asking.wishes)
+def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
+    """Return the content of the pool with every device at its place."""
+    answers = tuple((pool.verdict(wish), pool.available(wish, free_devices)) for wish in asking.wishes)
     groups = tuple((source, tuple(pool.groups(source).items())) for source in asking.attributes)
-    return _face_of((pool.key.driver, pool.width, pool.has_conditions, answers, groups, *_extras(pool, asking, stock)))
+    return _interned_content(
+        (pool.key.driver, pool.width, pool.has_conditions, answers, groups, *_extras(pool, asking, free_devices))
+    )
 
 
-def likeness_of(pool: SeenPool, asking: InterestedClaims, stock: FreeDevices) -> PoolSignature:
+def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
     """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
     verdicts = [pool.verdict(wish) for wish in asking.wishes]
-    available = [pool.available(wish, stock) for wish in asking.wishes]
+    available = [pool.available(wish, free_devices) for wish in asking.wishes]
     kept = _kept(pool, [verdict.usable for verdict in verdicts] if asking.wants_taken else available)
     answers = tuple(
         (packed(mask, kept), packed(verdict.usable, kept) if asking.wants_taken else 0, *verdict.numbers)
@@ -119,9 +121,9 @@ def likeness_of(pool: SeenPool, asking: InterestedClaims, stock: FreeDevices) ->
         found.sort(key=itemgetter(0))
         groups.append(tuple(mask for mask, _ in found))
         values.append(tuple(value for _, value in found))
-    extras = _extras(pool, asking, stock)
-    face = _face_of((pool.key.driver, kept.bit_count(), pool.has_conditions, answers, *groups, *extras))
-    return PoolSignature(face, kept, tuple(values))
+    extras = _extras(pool, asking, free_devices)
+    content = _interned_content((pool.key.driver, kept.bit_count(), pool.has_conditions, answers, *groups, *extras))
+    return PoolSignature(content, kept, tuple(values))
 
 
 def _kept(pool: SeenPool, masks: Sequence[int]) -> int:
@@ -133,7 +135,7 @@ def _kept(pool: SeenPool, masks: Sequence[int]) -> int:
     return kept
 
 
-def _extras(pool: SeenPool, asking: InterestedClaims, stock: FreeDevices) -> tuple[Hashable, ...]:
+def _extras(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> tuple[Hashable, ...]:
     """Return what else there is to say where devices are shared or draw from counters."""
     if not pool.shareable and pool.profile is NO_PROFILE:
         return ()
@@ -141,8 +143,16 @@ def _extras(pool: SeenPool, asking: InterestedClaims, stock: FreeDevices) -> tup
     if pool.shareable:
         sharing = (
             pool.shareable,
-            stock.charged,
-            tuple((number, tuple(left.items())) for number, left in stock.rooms.items()),
+            free_devices.charged,
+            tuple((number, tuple(left.items())) for number, left in free_devices.rooms.items()),
             tuple(tuple(pool.portions(wish).items()) for wish in asking.wishes),
         )
-    return sharing, pool.profile, stock.left, stock.closed, stock.allies, stock.apart, stock.exhausted
+    return (
+        sharing,
+        pool.profile,
+        free_devices.left,
+        free_devices.closed,
+        free_devices.allies,
+        free_devices.apart,
+        free_devices.exhausted,
+    )

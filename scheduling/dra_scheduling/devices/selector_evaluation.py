@@ -28,9 +28,9 @@ def learn(pool: PoolOnNode, wishes: Sequence[DeviceCriteria], pace: EvaluationBu
 
 def _evaluate(pool: PoolOnNode, wishes: Sequence[DeviceCriteria], pace: EvaluationBudget) -> None:
     selections = dict.fromkeys(wish.selection for wish in wishes)
-    for sight in pool.sights:
-        views = sight.piece.views()
+    for slice_view in pool.slice_views:
+        views = slice_view.indexed_slice.views()
         for selection in selections:
-            chosen = sight.visible
+            chosen = slice_view.visible
             for program in selection.programs:
-                chosen &= sight.piece.learn(program, chosen, views, pace)[0]
+                chosen &= slice_view.indexed_slice.learn(program, chosen, views, pace)[0]

@@ -57,7 +57,7 @@ class Candidate(msgspec.Struct, frozen=True, kw_only=True):
 
     def is_quiet(self, now: float) -> bool:
         """Whether nothing has changed on it for as long as its pool demands before it is consolidated."""
-        rest = rest_of(self.pool)
+        rest = consolidate_after(self.pool)
         is_watched = now >= self.watched_since + SETTLING_SECONDS
         return is_watched and rest is not None and now >= self.quiet_since + rest
 
@@ -85,35 +85,35 @@ class NodeActivity(msgspec.Struct, frozen=True, kw_only=True):
     since: float = 0.0
 
 
-def survey(outlook: DisruptionView, now: float, unrest: NodeActivity) -> Iterator[Candidate | Ineligible]:
+def survey(view: DisruptionView, now: float, activity: NodeActivity) -> Iterator[Candidate | Ineligible]:
     """Yield the initialized nodes of our NodeClaims whose pool may make others, each with what speaks against it.
 
     `now` is in seconds since 1970.
     """
-    for name in sorted(outlook.cluster.inventory.claims):
-        claim = outlook.cluster.inventory.claims[name]
-        pool = outlook.cluster.inventory.pools.get(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
+    for name in sorted(view.cluster.inventory.claims):
+        claim = view.cluster.inventory.claims[name]
+        pool = view.cluster.inventory.pools.get(claim.metadata.labels.get(NODE_POOL_LABEL, ""))
         if pool is not None and pool.spec.replicas is None and not pool.metadata.is_deleting:
-            found = _look_at(outlook, claim, pool, now, unrest)
+            found = _look_at(view, claim, pool, now, activity)
             if found is not None:
                 yield found
 
 
-def rest_of(pool: NodePool) -> float | None:
+def consolidate_after(pool: NodePool) -> float | None:
     """Return for how many seconds nothing may have changed on a node before it is consolidated, None for never."""
     after = pool.spec.disruption.consolidate_after
     seconds = None if after == NEVER else duration_of(after)
     return None if seconds is None else max(seconds, SETTLING_SECONDS)
 
 
-def cannot_be_moved(outlook: DisruptionView, node: str, now: float) -> str:
+def cannot_be_moved(view: DisruptionView, node: str, now: float) -> str:
     """Return in words what forbids to evict the pods of a node now, empty if nothing does."""
-    return pod_protection(outlook.pods_on(node), outlook.moving_from(node), outlook.cluster.budgets, now)
+    return pod_protection(view.pods_on(node), view.moving_from(node), view.cluster.budgets, now)
 
 
-def is_being_bound_to(outlook: DisruptionView, node: str) -> bool:
+def is_being_bound_to(view: DisruptionView, node: str) -> bool:
     """Whether a pod that has no node yet is on its way to this one."""
-    return any(not pod.spec.node_name for pod in outlook.pods_on(node))
+    return any(not pod.spec.node_name for pod in view.pods_on(node))
 
 
 def still_replaced(cluster: Cluster, claim: NodeClaim) -> frozenset[str]:
@@ -123,29 +123,27 @@ def still_replaced(cluster: Cluster, claim: NodeClaim) -> frozenset[str]:
 
 
 def _look_at(
-    outlook: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, unrest: NodeActivity
+    view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity
 ) -> Candidate | Ineligible | None:
-    state = outlook.cluster.nodes.get(claim.status.node_name)
+    state = view.cluster.nodes.get(claim.status.node_name)
     initialized = claim.condition(INITIALIZED)
     if not is_own(claim) or is_to_go(claim) or state is None or initialized is None or not initialized.is_true:
         return None
     if state.node.is_being_set_up or state.node.metadata.is_deleting:
         return None
-    candidate = _candidate(outlook, claim, pool, now, unrest)
+    candidate = _candidate(view, claim, pool, now, activity)
     if is_protected(claim.metadata) or is_protected(state.node.metadata):
         reason = f"it has the annotation {DO_NOT_DISRUPT}"
         return Ineligible(claim=claim, message=reason, is_lasting=candidate.is_consolidated(now))
-    passing = _hindrance(outlook, claim, state.node, now)
+    passing = _hindrance(view, claim, state.node, now)
     return Ineligible(claim=claim, message=passing) if passing else candidate
 
 
-def _candidate(
-    outlook: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, unrest: NodeActivity
-) -> Candidate:
-    node = outlook.cluster.nodes[claim.status.node_name].node
+def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: float, activity: NodeActivity) -> Candidate:
+    node = view.cluster.nodes[claim.status.node_name].node
     initialized = claim.condition(INITIALIZED)
-    pods = outlook.pods_on(node.name)
-    moved = outlook.moving_from(node.name)
+    pods = view.pods_on(node.name)
+    moved = view.moving_from(node.name)
     times = [seconds_of(pod.metadata.creation_timestamp) for pod in moved]
     # Somebody may wait for the room of pods that end.
     times += [seconds_of(pod.metadata.deletion_timestamp) for pod in pods]
@@ -155,27 +153,27 @@ def _candidate(
         node=node,
         pool=pool,
         moved=moved,
-        price=outlook.prices.of(node.metadata.labels),
+        price=view.prices.of(node.metadata.labels),
         cost=sum(map(_cost_of, moved)) * _lifetime_left(claim, now),
-        protection=pod_protection(pods, moved, outlook.cluster.budgets, now),
-        quiet_since=max([*times, *map(seconds_of, known), unrest.changed.get(node.name, 0.0)]),
-        watched_since=unrest.since,
+        protection=pod_protection(pods, moved, view.cluster.budgets, now),
+        quiet_since=max([*times, *map(seconds_of, known), activity.changed.get(node.name, 0.0)]),
+        watched_since=activity.since,
     )
 
 
-def _hindrance(outlook: DisruptionView, claim: NodeClaim, node: Node, now: float) -> str:
+def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> str:
     """Return in words what keeps the node for some time, empty if nothing does."""
     if seconds_of(claim.metadata.annotations.get(RETRY_AFTER, "")) > now:
         return "an attempt was given up a short time ago"
-    if is_being_bound_to(outlook, node.name):
+    if is_being_bound_to(view, node.name):
         return "a pod is being bound to it"
     for nominee in nominees_of(claim):
-        pod = outlook.cluster.pod(nominee.key)
-        if pod is not None and pod.metadata.uid == nominee.uid and outlook.cluster.is_pending(pod):
+        pod = view.cluster.pod(nominee.key)
+        if pod is not None and pod.metadata.uid == nominee.uid and view.cluster.is_pending(pod):
             return f"pod {pod.key} is nominated to it"
-    if still_replaced(outlook.cluster, claim):
+    if still_replaced(view.cluster, claim):
         return "it replaces a node that is not gone yet"
-    return outlook.held_by_others(node.name)
+    return view.held_by_others(node.name)
 
 
 def _cost_of(pod: Pod) -> float:

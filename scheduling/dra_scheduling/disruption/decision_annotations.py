@@ -35,7 +35,7 @@ def record_of(claim: NodeClaim, annotation: str = DISRUPTION) -> DecisionRecord 
         return None
 
 
-def standing_in(claim: NodeClaim, record: DecisionRecord) -> NodeClaim:
+def as_replacement(claim: NodeClaim, record: DecisionRecord) -> NodeClaim:
     """Return the NodeClaim as it is created to replace others."""
     return annotated(claim, {REPLACES: record.text})
 

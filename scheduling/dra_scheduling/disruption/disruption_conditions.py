@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.disruption.candidates import rest_of
+from dra_scheduling.disruption.candidates import consolidate_after
 from dra_scheduling.disruption.decision_annotations import record_of
 from dra_scheduling.disruption.drift import Difference
 from dra_scheduling.disruption.execution import EXPIRED
@@ -56,7 +56,7 @@ class Prospect(msgspec.Struct, frozen=True, kw_only=True):
         initialized = self.claim.condition(INITIALIZED)
         if self.pool is None or self.pool.spec.replicas is not None or initialized is None or not initialized.is_true:
             return None
-        rest = rest_of(self.pool)
+        rest = consolidate_after(self.pool)
         since = (seconds_of(initialized.last_transition_time), self.last_pod_event, self.written)
         return None if rest is None else max(since) + rest
 

@@ -23,7 +23,7 @@ from dra_scheduling.template_devices import Replanning
 
 
 class DisruptionView:
-    """Who is on each node, who uses each claim, and which nodes take pods of a shape."""
+    """Who is on each node, who uses each claim, and which nodes take pods of a pod class."""
 
     __slots__ = ("_claims", "_held", "_orders", "_pods", "_ready", "cluster", "limits", "prices", "situation")
 
@@ -73,11 +73,11 @@ class DisruptionView:
             in_flight=tuple(claim for claim in now.in_flight if claim.status.node_name not in nodes),
         )
 
-    def order_of(self, shape: PodClass, budget: SearchBudget) -> tuple[str, ...]:
-        """Return the initialized nodes that take pods of the shape as things stand, the best first."""
-        known = self._orders.get(id(shape))
+    def order_of(self, pod_class: PodClass, budget: SearchBudget) -> tuple[str, ...]:
+        """Return the initialized nodes that take pods of the pod class as things stand, the best first."""
+        known = self._orders.get(id(pod_class))
         if known is None:
-            known = self._orders[id(shape)] = (shape, self._ranked(shape, budget))
+            known = self._orders[id(pod_class)] = (pod_class, self._ranked(pod_class, budget))
         return known[1]
 
     def loosened(self, pods: Iterable[Pod], replanning: Replanning) -> Reach:
@@ -96,12 +96,12 @@ class DisruptionView:
         names = self._ready if reach.is_everywhere else reach.nodes & self._ready
         return sorted(names.difference(besides))
 
-    def _ranked(self, shape: PodClass, budget: SearchBudget) -> tuple[str, ...]:
+    def _ranked(self, pod_class: PodClass, budget: SearchBudget) -> tuple[str, ...]:
         cluster = self.cluster
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-        judge = Evaluator(shape, cluster.nodes, devices, budget, cluster.changes)
-        shape.ranking.refresh(cluster.nodes, cluster.changes, judge.look)
-        return tuple(shape.ranking.in_order(cluster.changes, judge.look))
+        evaluator = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes)
+        pod_class.ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
+        return tuple(pod_class.ranking.in_order(cluster.changes, evaluator.evaluate))
 
 
 def is_moved(pod: Pod) -> bool:

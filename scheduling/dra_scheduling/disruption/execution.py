@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import cannot_be_moved, is_being_bound_to, still_replaced
-from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, record_of, standing_in
+from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
 from dra_scheduling.disruption.disruption_steps import (
     AbandonDecision,
     Close,
@@ -49,7 +49,7 @@ def first_steps(decision: Decision, now: str) -> tuple[Step, ...]:
         node_claims=tuple(claim.name for claim in decision.claims),
         replacements=tuple(claim.name for claim in decision.created),
     )
-    made = (Create(claim=standing_in(claim, record)) for claim in decision.created)
+    made = (Create(claim=as_replacement(claim, record)) for claim in decision.created)
     return (*made, *(_mark(claim, record) for claim in decision.claims))
 
 
@@ -61,98 +61,98 @@ def is_under_way(cluster: Cluster) -> bool:
     )
 
 
-def next_steps(outlook: DisruptionView, options: WhatIfOptions) -> tuple[Step, ...]:
+def next_steps(view: DisruptionView, options: WhatIfOptions) -> tuple[Step, ...]:
     """Return what is to be written about decisions that were made already, and about what was left of others."""
     now = seconds_of(options.now)
     found: list[Step] = [
         Remove(claim=claim, reason=EXPIRED, notice=f"it has lived for {claim.spec.expire_after}")
-        for claim in expired(outlook.cluster, now)
+        for claim in expired(view.cluster, now)
     ]
     done = {step.claim.name for step in found if isinstance(step, Remove)}
-    for name in sorted(outlook.cluster.inventory.claims):
-        claim = outlook.cluster.inventory.claims[name]
+    for name in sorted(view.cluster.inventory.claims):
+        claim = view.cluster.inventory.claims[name]
         if is_own(claim) and not claim.metadata.is_deleting and name not in done:
-            found += _steps_of(outlook, claim, options, now)
+            found += _steps_of(view, claim, options, now)
     return tuple(found)
 
 
-def _steps_of(outlook: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:
+def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:
     if DISRUPTION in claim.metadata.annotations:
-        yield from _carried_on(outlook, claim, options, now)
+        yield from _carried_on(view, claim, options, now)
         return
-    node = _node_of(outlook, claim)
+    node = _node_of(view, claim)
     if node is not None and _is_closed(node):
         yield Reopen(node=node.name, uid=node.metadata.uid)
     if REPLACES in claim.metadata.annotations:
-        yield from _left_over(outlook, claim, now)
+        yield from _left_over(view, claim, now)
 
 
-def _carried_on(outlook: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:
+def _carried_on(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, now: float) -> Iterator[Step]:
     record = record_of(claim)
-    problem = "what is written about it cannot be read" if record is None else _problem(outlook, record, now)
+    problem = "what is written about it cannot be read" if record is None else _problem(view, record, now)
     if record is None or problem:
-        yield from _given_up(outlook, claim, record, problem, now)
+        yield from _given_up(view, claim, record, problem, now)
         return
-    node = _node_of(outlook, claim)
+    node = _node_of(view, claim)
     if node is not None and not _is_closed(node):
         yield Close(node=node.name, uid=node.metadata.uid)
     elif node is None:
         yield _remove(claim, record)
-    elif _are_ready(outlook, record) and not is_being_bound_to(outlook, node.name):
-        problem = _objection(outlook, claim, node, record, options)
+    elif _are_ready(view, record) and not is_being_bound_to(view, node.name):
+        problem = _objection(view, claim, node, record, options)
         if problem:
-            yield from _given_up(outlook, claim, record, problem, now)
+            yield from _given_up(view, claim, record, problem, now)
         else:
             yield _remove(claim, record)
 
 
-def _problem(outlook: DisruptionView, record: DecisionRecord, now: float) -> str:
+def _problem(view: DisruptionView, record: DecisionRecord, now: float) -> str:
     """Return in words why the decision cannot come to its end, empty if it still can."""
-    claims = outlook.cluster.inventory.claims
+    claims = view.cluster.inventory.claims
     for name in record.replacements:
         claim = claims.get(name)
         if claim is None or is_to_go(claim) or has_failed(claim):
             return f"NodeClaim {name}, which was to replace it, did not come up"
-    if record.replacements and not _are_ready(outlook, record) and now > seconds_of(record.since) + REPLACEMENT_SECONDS:
+    if record.replacements and not _are_ready(view, record) and now > seconds_of(record.since) + REPLACEMENT_SECONDS:
         return "what was to replace it took too long to come up"
     return ""
 
 
 def _objection(
-    outlook: DisruptionView, claim: NodeClaim, node: Node, record: DecisionRecord, options: WhatIfOptions
+    view: DisruptionView, claim: NodeClaim, node: Node, record: DecisionRecord, options: WhatIfOptions
 ) -> str:
     """Return in words what has changed since the decision was made, empty if it still is a good one."""
-    if held := outlook.held_by_others(node.name):
+    if held := view.held_by_others(node.name):
         return held
     if record.reason == EMPTY:
-        return "there are pods on it again" if outlook.moving_from(node.name) else ""
-    protection = cannot_be_moved(outlook, node.name, seconds_of(options.now))
+        return "there are pods on it again" if view.moving_from(node.name) else ""
+    protection = cannot_be_moved(view, node.name, seconds_of(options.now))
     if protection and not (record.reason == DRIFTED and claim.spec.termination_grace_period):
         return protection
-    together = [name for name in (_staying_node(outlook, one) for one in record.node_claims) if name]
-    with simulation(outlook, together, options) as scenario:
+    together = [name for name in (_staying_node(view, one) for one in record.node_claims) if name]
+    with simulation(view, together, options) as scenario:
         if scenario.is_possible and scenario.opened:
             return "its pods would need another new node by now"
         return scenario.obstacle
 
 
 def _given_up(
-    outlook: DisruptionView, claim: NodeClaim, record: DecisionRecord | None, problem: str, now: float
+    view: DisruptionView, claim: NodeClaim, record: DecisionRecord | None, problem: str, now: float
 ) -> Iterator[Step]:
     """Take back what was begun; what nobody needs goes first, as long as the node still says what it was made for."""
     for name in record.replacements if record is not None else ():
-        made = outlook.cluster.inventory.claims.get(name)
-        if made is not None and not made.metadata.is_deleting and not _is_useful(outlook, made):
+        made = view.cluster.inventory.claims.get(name)
+        if made is not None and not made.metadata.is_deleting and not _is_useful(view, made):
             yield Remove(claim=made, reason=GIVEN_UP, notice=f"NodeClaim {claim.name} stays: {problem}")
     yield AbandonDecision(claim=claim, retry_after=time_of(now + PAUSE_SECONDS), notice=problem)
 
 
-def _left_over(outlook: DisruptionView, claim: NodeClaim, now: float) -> Iterator[Step]:
+def _left_over(view: DisruptionView, claim: NodeClaim, now: float) -> Iterator[Step]:
     """Yield what is to be done about a replacement whose nodes do not all say that they go."""
     record = record_of(claim, REPLACES)
     if record is None:
         return
-    claims = outlook.cluster.inventory.claims
+    claims = view.cluster.inventory.claims
     late = now > seconds_of(record.since) + WRITING_SECONDS
     staying = [one for name in record.node_claims if (one := claims.get(name)) is not None and not is_to_go(one)]
     given_up = any(
@@ -163,39 +163,39 @@ def _left_over(outlook: DisruptionView, claim: NodeClaim, now: float) -> Iterato
     if all(name in claims for name in record.replacements):
         for one in staying:
             yield _mark(one, record)
-    elif late and not _is_useful(outlook, claim):
+    elif late and not _is_useful(view, claim):
         yield Remove(claim=claim, reason=GIVEN_UP, notice="other NodeClaims that it was to come with were not made")
 
 
-def _are_ready(outlook: DisruptionView, record: DecisionRecord) -> bool:
+def _are_ready(view: DisruptionView, record: DecisionRecord) -> bool:
     for name in record.replacements:
-        claim = outlook.cluster.inventory.claims.get(name)
+        claim = view.cluster.inventory.claims.get(name)
         initialized = claim.condition(INITIALIZED) if claim is not None else None
-        state = outlook.cluster.nodes.get(claim.status.node_name) if claim is not None else None
+        state = view.cluster.nodes.get(claim.status.node_name) if claim is not None else None
         if initialized is None or not initialized.is_true or state is None or state.node.is_being_set_up:
             return False
     return True
 
 
-def _is_useful(outlook: DisruptionView, claim: NodeClaim) -> bool:
+def _is_useful(view: DisruptionView, claim: NodeClaim) -> bool:
     """Whether the NodeClaim is a node by now, or pods wait for it: what else becomes of it is decided as for any."""
     initialized = claim.condition(INITIALIZED)
     if initialized is not None and initialized.is_true:
         return True
     for nominee in nominees_of(claim):
-        pod = outlook.cluster.pod(nominee.key)
-        if pod is not None and pod.metadata.uid == nominee.uid and outlook.cluster.is_pending(pod):
+        pod = view.cluster.pod(nominee.key)
+        if pod is not None and pod.metadata.uid == nominee.uid and view.cluster.is_pending(pod):
             return True
     return False
 
 
-def _staying_node(outlook: DisruptionView, name: str) -> str:
-    claim = outlook.cluster.inventory.claims.get(name)
+def _staying_node(view: DisruptionView, name: str) -> str:
+    claim = view.cluster.inventory.claims.get(name)
     return claim.status.node_name if claim is not None and not claim.metadata.is_deleting else ""
 
 
-def _node_of(outlook: DisruptionView, claim: NodeClaim) -> Node | None:
-    state = outlook.cluster.nodes.get(claim.status.node_name)
+def _node_of(view: DisruptionView, claim: NodeClaim) -> Node | None:
+    state = view.cluster.nodes.get(claim.status.node_name)
     return state.node if state is not None else None
 
 

@@ -1,4 +1,4 @@
-"""Initialized nodes as hosts of a plan: made once a pod is to be asked of one, the best of its shape first."""
+"""Initialized nodes as hosts of a plan: made once a pod is to be asked of one, the best of its pod class first."""
 
 from collections.abc import Hashable, Iterator, Sequence
 
@@ -16,16 +16,16 @@ from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 class ExistingNodes:
     """The nodes that take moved pods.
 
-    What nodes say to a shape as things stand tells which of them are asked at all. Only devices that the moved pods
+    What nodes say to a pod class as things stand tells which of them are asked at all. Only devices that the moved pods
     leave behind can turn a refusal into consent, so that of the others those are asked that reach one of them.
     """
 
-    __slots__ = ("_budget", "_hosts", "_loosened", "_names", "_next", "_outlook", "_situation", "_there")
+    __slots__ = ("_budget", "_hosts", "_loosened", "_names", "_next", "_situation", "_there", "_view")
 
     def __init__(
-        self, outlook: DisruptionView, situation: PendingChanges, hosts: Hosts, loosened: Reach, budget: SearchBudget
+        self, view: DisruptionView, situation: PendingChanges, hosts: Hosts, loosened: Reach, budget: SearchBudget
     ) -> None:
-        self._outlook = outlook
+        self._view = view
         self._situation = situation
         self._hosts = hosts
         self._loosened = loosened
@@ -54,12 +54,12 @@ class ExistingNodes:
     def _names_for(self, asked: PendingPod) -> Sequence[str]:
         names = self._names.get(asked.group)
         if names is None:
-            first = self._outlook.order_of(asked.shape, self._budget)
+            first = self._view.order_of(asked.pod_class, self._budget)
             names = first
             if not asked.is_monotone:
-                names = (*first, *self._outlook.reached(Reach(is_everywhere=True), first))
-            elif asked.shape.has_devices:
-                names = (*first, *self._outlook.reached(self._loosened, first))
+                names = (*first, *self._view.reached(Reach(is_everywhere=True), first))
+            elif asked.pod_class.has_devices:
+                names = (*first, *self._view.reached(self._loosened, first))
             self._names[asked.group] = names
         return names
 
@@ -68,7 +68,7 @@ class ExistingNodes:
             return None
         host = self._there.get(name)
         if host is None:
-            state = self._outlook.cluster.nodes[name]
+            state = self._view.cluster.nodes[name]
             if state.node.is_being_set_up:
                 return None
             host = self._there[name] = there(state)

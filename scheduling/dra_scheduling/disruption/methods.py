@@ -64,7 +64,7 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
     `tell` is told why single nodes that were looked at stay.
     """
 
-    outlook: DisruptionView
+    view: DisruptionView
     candidates: tuple[Candidate, ...]
     tallies: dict[str, Tally]
     options: WhatIfOptions
@@ -100,13 +100,13 @@ def drifted_nodes(search: Search) -> Decision | None:
     What forbids eviction counts unless the node has a termination grace period: then pods have to go in the end.
     """
     allowance = search.allowance(DRIFTED)
-    kinds = {one.instance_type for one in search.outlook.cluster.inventory.instance_types.values()}
+    kinds = {one.instance_type for one in search.view.cluster.inventory.instance_types.values()}
     drift = Drift(kinds.__contains__)
     drifted = [(one, why) for one in search.candidates if (why := drift.of(one.claim, one.pool)) is not None]
     for one, why in _turned(search, drifted):
         is_free = not one.protection or bool(one.claim.spec.termination_grace_period)
         if is_free and allowance.left(one) and not search.is_late:
-            with simulation(search.outlook, [one.node.name], search.options) as scenario:
+            with simulation(search.view, [one.node.name], search.options) as scenario:
                 if scenario.is_possible:
                     return _with_places(DRIFTED, [one], scenario, f"{why.message}; ")
     return None
@@ -120,7 +120,7 @@ def several_nodes(search: Search) -> Decision | None:
     least, most = 2, len(found)
     while least <= most and not search.is_late:
         number = (least + most) // 2
-        decision = consolidation(search.outlook, found[:number], search.options)
+        decision = consolidation(search.view, found[:number], search.options)
         if isinstance(decision, Decision):
             best, least = decision, number + 1
         else:
@@ -133,7 +133,7 @@ def single_node(search: Search) -> Decision | None:
     allowance = search.allowance(UNDERUTILIZED)
     for one in _turned(search, _underutilized(search)):
         if allowance.left(one) and not search.is_late:
-            decision = consolidation(search.outlook, [one], search.options)
+            decision = consolidation(search.view, [one], search.options)
             if isinstance(decision, Decision):
                 return decision
             # What a search says that ran out of time need not be so.
@@ -158,12 +158,12 @@ def shut(search: Search) -> Iterator[Ineligible]:
             yield Ineligible(claim=one.claim, message=message, is_lasting=True)
 
 
-def consolidation(outlook: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions) -> Decision | str:
+def consolidation(view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions) -> Decision | str:
     """Return how these nodes can go for less money than they cost, or in words why they cannot.
 
     There are no words where that may change by itself: a pod would go to a node that is not initialized yet.
     """
-    with simulation(outlook, [one.node.name for one in group], options) as scenario:
+    with simulation(view, [one.node.name for one in group], options) as scenario:
         return _consolidated(scenario, group)
 
 
@@ -181,8 +181,8 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate]) ->
     host = opened[0]
     names = {machine.name for machine in host.spec.table.members(host.types)}
     # Several nodes that end in one of a type that one of them has already had better lose only the others.
-    alike = [one.price for one in group if one.instance_type in names and one.price is not None]
-    limit = min([total, *alike]) if len(group) > 1 else total
+    equivalent = [one.price for one in group if one.instance_type in names and one.price is not None]
+    limit = min([total, *equivalent]) if len(group) > 1 else total
     # Of spot capacity there is always something cheaper, and less certain.
     spared = SPOT_TYPES if any(one.is_spot for one in group) else ()
     if not keep_cheaper(host, limit, scenario.context, but_not=spared):

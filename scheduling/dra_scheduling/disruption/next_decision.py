@@ -52,10 +52,10 @@ def has_expired(claim: NodeClaim, now: float) -> bool:
 
 
 def next_decision(
-    outlook: DisruptionView,
+    view: DisruptionView,
     options: WhatIfOptions,
     *,
-    unrest: NodeActivity = CALM,
+    activity: NodeActivity = CALM,
     first: int = 0,
     most: int = 25,
     tell: Callable[[Ineligible], None] = _nobody,
@@ -66,13 +66,13 @@ def next_decision(
     `first` says at which of the nodes to begin, `most` how many single ones are looked at: not all every time.
     Where there is no decision, `tell` is told what keeps those nodes for good that were looked at.
     """
-    cluster = outlook.cluster
+    cluster = view.cluster
     now = seconds_of(options.now)
-    seen = tuple(survey(outlook, now, unrest))
-    needed = needed_nodes(outlook, options)
+    seen = tuple(survey(view, now, activity))
+    needed = needed_nodes(view, options)
     kept = [one for one in seen if isinstance(one, Ineligible) and one.is_lasting]
     search = Search(
-        outlook=outlook,
+        view=view,
         candidates=tuple(one for one in seen if isinstance(one, Candidate) and one.node.name not in needed),
         tallies=tallies(cluster),
         options=options,

@@ -45,21 +45,21 @@ class Successors:
         known = {owner: tuple(sorted(uids)) for owner, uids in self._known.items()}
         return SuccessorsState(leaving=dict(self._leaving), lost=tuple(self._lost), known=known)
 
-    def look(self, outlook: DisruptionView, now: float) -> None:
+    def look(self, view: DisruptionView, now: float) -> None:
         """Take note of how things stand."""
         leaving = {
             pod.metadata.uid: pod
-            for claim in outlook.cluster.inventory.claims.values()
+            for claim in view.cluster.inventory.claims.values()
             if is_to_go(claim)
-            for pod in outlook.moving_from(claim.status.node_name)
+            for pod in view.moving_from(claim.status.node_name)
             if _owner_of(pod)
         }
         for uid, pod in self._leaving.items():
-            if uid not in leaving and (end := _end_of(outlook, pod, now)) is not None:
+            if uid not in leaving and (end := _end_of(view, pod, now)) is not None:
                 self._lost.append(Lost(_owner_of(pod), end))
         self._leaving = leaving
         owners = {_owner_of(pod) for pod in leaving.values()} | {one.owner for one in self._lost}
-        pods = _pods_of(outlook, owners)
+        pods = _pods_of(view, owners)
         for owner, uids in pods.items():
             self._found(owner, len(uids - self._known.get(owner, uids)))
         self._lost = [one for one in self._lost if now < one.until]
@@ -75,9 +75,9 @@ class Successors:
             self._lost.remove(one)
 
 
-def _end_of(outlook: DisruptionView, pod: Pod, now: float) -> float | None:
+def _end_of(view: DisruptionView, pod: Pod, now: float) -> float | None:
     """Return until when another one may be expected, None if the pod has ended by itself, or stays."""
-    found = outlook.cluster.pod(pod.key)
+    found = view.cluster.pod(pod.key)
     if found is None or found.metadata.uid != pod.metadata.uid:
         return now + SETTLING_SECONDS
     if found.metadata.is_deleting:
@@ -85,11 +85,11 @@ def _end_of(outlook: DisruptionView, pod: Pod, now: float) -> float | None:
     return None
 
 
-def _pods_of(outlook: DisruptionView, owners: set[str]) -> dict[str, frozenset[str]]:
+def _pods_of(view: DisruptionView, owners: set[str]) -> dict[str, frozenset[str]]:
     if not owners:
         return {}
     found: dict[str, set[str]] = {owner: set() for owner in owners}
-    for pod in outlook.cluster.placements.pods.values():
+    for pod in view.cluster.placements.pods.values():
         if (owner := _owner_of(pod)) in found:
             found[owner].add(pod.metadata.uid)
     return {owner: frozenset(uids) for owner, uids in found.items()}

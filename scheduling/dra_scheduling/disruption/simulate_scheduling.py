@@ -86,21 +86,21 @@ def simulate_without(cluster: Cluster, nodes: Iterable[str], options: WhatIfOpti
         return scenario.result()
 
 
-def needed_nodes(outlook: DisruptionView, options: WhatIfOptions) -> frozenset[str]:
+def needed_nodes(view: DisruptionView, options: WhatIfOptions) -> frozenset[str]:
     """Return the initialized nodes that pods of nodes that go already will need."""
-    if not outlook.situation.closed:
+    if not view.situation.closed:
         return frozenset()
-    with simulation(outlook, (), options) as scenario:
+    with simulation(view, (), options) as scenario:
         return frozenset(scenario.relied_on)
 
 
 @contextmanager
 def simulation(
-    outlook: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
+    view: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
 ) -> Iterator["SchedulingSimulation"]:
     """Yield what would become of the pods on these nodes; it is undone with the end of the block, plan and all."""
-    with outlook.cluster.statement():
-        yield SchedulingSimulation(outlook, nodes, options)
+    with view.cluster.statement():
+        yield SchedulingSimulation(view, nodes, options)
 
 
 class SchedulingSimulation:
@@ -109,27 +109,27 @@ class SchedulingSimulation:
     `relied_on` are the initialized nodes that would take pods of these or of others that are going.
     """
 
-    __slots__ = ("_outlook", "_planner", "_pods", "_rooms", "_situation", "_stuck", "moves", "nodes", "relied_on")
+    __slots__ = ("_planner", "_pods", "_rooms", "_situation", "_stuck", "_view", "moves", "nodes", "relied_on")
 
-    def __init__(self, outlook: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS) -> None:
-        cluster = outlook.cluster
+    def __init__(self, view: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS) -> None:
+        cluster = view.cluster
         self.nodes = tuple(sorted(name for name in set(nodes) if name in cluster.nodes))
         # Pods of nodes that go in any case want their places, too.
-        leaving = outlook.situation.closed.difference(self.nodes)
-        others = [pod for name in sorted(leaving) for pod in outlook.moving_from(name)]
-        own = [pod for name in self.nodes for pod in outlook.moving_from(name)]
+        leaving = view.situation.closed.difference(self.nodes)
+        others = [pod for name in sorted(leaving) for pod in view.moving_from(name)]
+        own = [pod for name in self.nodes for pod in view.moving_from(name)]
         moved = [*others, *own]
-        self._outlook = outlook
+        self._view = view
         self._pods = {pod.metadata.uid: pod for pod in own}
-        self._situation = outlook.without(frozenset(self.nodes), moved)
+        self._situation = view.without(frozenset(self.nodes), moved)
         plan_options = PlanOptions(now=options.now, budget=options.budget)
-        limits = outlook.limits.without(frozenset(self.nodes))
-        loosened = outlook.loosened(moved, self._situation.replanning)
+        limits = view.limits.without(frozenset(self.nodes))
+        loosened = view.loosened(moved, self._situation.replanning)
         self._stuck: list[Stuck] = []
         self.moves: list[Move] = []
         self.relied_on: set[str] = set()
         self._planner = Planner(cluster, plan_options, self._situation, limits)
-        self._rooms = ExistingNodes(outlook, self._situation, self._planner.hosts, loosened, options.budget)
+        self._rooms = ExistingNodes(view, self._situation, self._planner.hosts, loosened, options.budget)
         nominated = self._nominated_elsewhere()
         self._place(pod for pod in others if pod.metadata.uid not in nominated)
         self._place(own)
@@ -184,7 +184,7 @@ class SchedulingSimulation:
     def _place(self, pods: Iterable[Pod]) -> None:
         asked = []
         for pod in pods:
-            found = ask(self._outlook.cluster, pod, self._situation.replanning)
+            found = ask(self._view.cluster, pod, self._situation.replanning)
             if isinstance(found, Refusal):
                 self._note_stuck(pod, (found,))
             else:

@@ -1,4 +1,4 @@
-"""What one node says to pods of one shape: it fits with a score, it is refused, or a search ended without knowing."""
+"""What one node says to pods of one class: it fits with a score, it is refused, or a search ended without knowing."""
 
 from collections.abc import Mapping, Sequence
 
@@ -27,11 +27,11 @@ from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.node_state import NodeSignature, NodeState
 
 WHOLE_BUDGET = SearchBudget()
-KEPT_LOOKS = 256
+KEPT_SIGNATURES = 256
 """Where more nodes than that differ from one another, remembering them costs more than asking them."""
 
 Kind = tuple[NodeSignature, int, int]
-"""What makes nodes fit equally well: their standing, then how many devices stay free and what the alternatives are
+"""What makes nodes fit equally well: their signature, then how many devices stay free and what the alternatives are
 worth, or for pods that ask for no devices whether they would keep some from others."""
 
 
@@ -51,7 +51,7 @@ class NodePlacement(msgspec.Struct, frozen=True):
 
 
 class Evaluator:
-    """Asks nodes on behalf of one pod of a shape, within the pod's budget; nothing is changed by asking.
+    """Asks nodes on behalf of one pod of a pod class, within the pod's budget; nothing is changed by asking.
 
     Nodes that offer the same, have the same left and reach devices that look the same are asked once.
     """
@@ -64,20 +64,20 @@ class Evaluator:
         "_is_apart",
         "_needs",
         "_nodes",
-        "_shape",
+        "_pod_class",
         "_verdicts",
         "steps",
     )
 
     def __init__(
         self,
-        shape: PodClass,
+        pod_class: PodClass,
         nodes: Mapping[str, NodeState],
         devices: ClaimDevices,
         budget: SearchBudget = WHOLE_BUDGET,
         changes: ChangeLog | None = None,
     ) -> None:
-        self._shape = shape
+        self._pod_class = pod_class
         self._nodes = nodes
         self._devices = devices
         self._budget = budget
@@ -85,7 +85,9 @@ class Evaluator:
         """All that changes, for as long as answers of nodes are kept; None where nobody tells."""
         self.steps = 0
         """Search steps so far."""
-        self._is_apart = shape.has_preferences or (shape.has_devices and devices.pools.features.has(NODE_ALLOCATABLE))
+        self._is_apart = pod_class.has_preferences or (
+            pod_class.has_devices and devices.pools.features.has(NODE_ALLOCATABLE)
+        )
         self._needs: dict[NodeSignature, ExtendedNeed | Refused] = {}
         self._answers: dict[ClaimQuery, NodeAnswers] = {}
         self._verdicts: dict[Kind, Verdict] = {}
@@ -94,34 +96,34 @@ class Evaluator:
         """Heed the clock no longer."""
         self._budget = self._budget.untimed
 
-    def look(self, node: str) -> Verdict | None:
+    def evaluate(self, node: str) -> Verdict | None:
         """Return the verdict of the node of that name, None where there is none."""
         state = self._nodes.get(node)
-        return None if state is None else self.ask(state)
+        return None if state is None else self.evaluate_node(state)
 
-    def ask(self, state: NodeState) -> Verdict:
+    def evaluate_node(self, state: NodeState) -> Verdict:
         """Return the node's verdict."""
-        shape = self._shape
-        checks = shape.checks if state.is_guarded else shape.plain_checks
+        pod_class = self._pod_class
+        checks = pod_class.checks if state.is_guarded else pod_class.plain_checks
         if checks:
             refusal = first_refusal(checks, state)
             if refusal is not None:
                 return Refused(refusal)
-        standing = state.standing
-        need = self._needs.get(standing)
+        signature = state.signature
+        need = self._needs.get(signature)
         if need is None:
-            wanted = _need_with_room(shape, state, self._devices)
+            wanted = _need_with_room(pod_class, state, self._devices)
             need = Refused(wanted) if isinstance(wanted, Refusal) else wanted
-            if len(self._needs) < KEPT_LOOKS:
-                self._needs[standing] = need
+            if len(self._needs) < KEPT_SIGNATURES:
+                self._needs[signature] = need
         if isinstance(need, Refused):
             return need
         if need.query is None:
-            is_apart = not shape.has_devices and has_devices(state, self._devices.pools)
-            return self._fit(state, need, None, (standing, int(is_apart), 0))
+            is_apart = not pod_class.has_devices and has_devices(state, self._devices.pools)
+            return self._fit(state, need, None, (signature, int(is_apart), 0))
         found = self._answer(state, need.query)
         if isinstance(found, Chosen):
-            return self._fit(state, need, found, (standing, found.free_left, found.score))
+            return self._fit(state, need, found, (signature, found.free_left, found.score))
         return Refused(found.refusal) if isinstance(found, Impossible) else found
 
     def _answer(self, state: NodeState, query: ClaimQuery) -> Chosen | Impossible | Unknown:
@@ -154,23 +156,23 @@ class Evaluator:
     def _fit(self, state: NodeState, need: ExtendedNeed, found: Chosen | None, kind: Kind) -> Verdict:
         """Return the verdict of a node that has room and the devices, the same for all nodes of the kind."""
         if self._is_apart or state.is_guarded:
-            return _fit(self._shape, state, self._devices, need, found)
+            return _fit(self._pod_class, state, self._devices, need, found)
         verdict = self._verdicts.get(kind)
         if verdict is None:
-            verdict = _fit(self._shape, state, self._devices, need, found)
-            if len(self._verdicts) < KEPT_LOOKS:
+            verdict = _fit(self._pod_class, state, self._devices, need, found)
+            if len(self._verdicts) < KEPT_SIGNATURES:
                 self._verdicts[kind] = verdict
         return verdict
 
 
 def find_placement(
-    shape: PodClass, state: NodeState, devices: ClaimDevices, reporter: Reporter | None = None
+    pod_class: PodClass, state: NodeState, devices: ClaimDevices, reporter: Reporter | None = None
 ) -> NodePlacement | Refusal | Impossible | Exhausted:
     """Return how the node takes the pod, or the first reason why it does not, the cheap ones asked first.
 
     A reporter is told each step of the search for devices.
     """
-    need = _need_here(shape, state, devices)
+    need = _need_here(pod_class, state, devices)
     if isinstance(need, Refusal):
         return need
     result: Allocated | Impossible | Exhausted | None = None
@@ -180,53 +182,53 @@ def find_placement(
         result = allocate(need.query.claims, state.place, devices.pools, devices.ledger, reporter=reporter)
     if isinstance(result, Impossible | Exhausted):
         return result
-    if may_take_of_node(shape, state, devices.pools):
+    if may_take_of_node(pod_class, state, devices.pools):
         found = result.allocations if result is not None else ()
-        served = with_devices(shape, state, devices.pools, need, found)
+        served = with_devices(pod_class, state, devices.pools, need, found)
         if isinstance(served, Refusal):
             return served
     return NodePlacement(need, result)
 
 
 def _fit(
-    shape: PodClass, state: NodeState, devices: ClaimDevices, need: ExtendedNeed, found: Chosen | None = None
+    pod_class: PodClass, state: NodeState, devices: ClaimDevices, need: ExtendedNeed, found: Chosen | None = None
 ) -> Verdict:
     """Return the verdict of a node that has the devices, if it has room for what they take of it, too."""
-    if may_take_of_node(shape, state, devices.pools):
+    if may_take_of_node(pod_class, state, devices.pools):
         allocations: Sequence[AllocationResult] = ()
         if need.query is not None:
             result = fulfil(need.query, state.place, devices.pools, devices.ledger)
             allocations = result.allocations if isinstance(result, Allocated) else ()
-        served = with_devices(shape, state, devices.pools, need, allocations)
+        served = with_devices(pod_class, state, devices.pools, need, allocations)
         if isinstance(served, Refusal):
             return Refused(served)
         need = served
     node = FeasibleNode(
-        shape.pod,
+        pod_class.pod,
         state,
         need.node,
         found,
         devices.pools,
-        shape.extended,
-        shape.has_devices,
-        shape.has_preferences,
+        pod_class.extended,
+        pod_class.has_devices,
+        pod_class.has_preferences,
     )
-    return Fit(shape.profile.score(node))
+    return Fit(pod_class.profile.score(node))
 
 
-def _need_here(shape: PodClass, state: NodeState, devices: ClaimDevices) -> ExtendedNeed | Refusal:
+def _need_here(pod_class: PodClass, state: NodeState, devices: ClaimDevices) -> ExtendedNeed | Refusal:
     """Return what the pod needs on the node, or what keeps it away whatever devices there are."""
-    return _held_against(shape, state) or _need_with_room(shape, state, devices)
+    return _held_against(pod_class, state) or _need_with_room(pod_class, state, devices)
 
 
-def _held_against(shape: PodClass, state: NodeState) -> Refusal | None:
+def _held_against(pod_class: PodClass, state: NodeState) -> Refusal | None:
     """Return what keeps the pod off this very node, however much room there is."""
-    return first_refusal(shape.checks if state.is_guarded else shape.plain_checks, state)
+    return first_refusal(pod_class.checks if state.is_guarded else pod_class.plain_checks, state)
 
 
-def _need_with_room(shape: PodClass, state: NodeState, devices: ClaimDevices) -> ExtendedNeed | Refusal:
-    """Return what the pod needs on a node of this standing, or what the node has too little of."""
-    need = shape.need_on(state.offered, devices.classes)
+def _need_with_room(pod_class: PodClass, state: NodeState, devices: ClaimDevices) -> ExtendedNeed | Refusal:
+    """Return what the pod needs on a node of this signature, or what the node has too little of."""
+    need = pod_class.need_on(state.offered, devices.classes)
     if isinstance(need, Refusal) or need.node.has_room_in(state.free):
         return need
     return room_refusals(need.node, state.free, state.allocatable)[0]

@@ -20,25 +20,25 @@ Found = Sequence[AllocationResult]
 """What is allocated to the claims of a pod that are not allocated yet, the special claim last."""
 
 
-def may_take_of_node(shape: PodClass, state: NodeState, pools: PoolIndex) -> bool:
+def may_take_of_node(pod_class: PodClass, state: NodeState, pools: PoolIndex) -> bool:
     """Whether devices could take resources of the node: a quick look that spares most pods the exact one."""
-    if not shape.has_devices or not pools.features.has(NODE_ALLOCATABLE):
+    if not pod_class.has_devices or not pools.features.has(NODE_ALLOCATABLE):
         return False
-    return any(item.allocation is not None for item in shape.resolved.claims) or any(
-        sight.piece.takes_of_node for pool in pools.on_node(state.place) for sight in pool.sights
+    return any(item.allocation is not None for item in pod_class.resolved.claims) or any(
+        slice_view.indexed_slice.takes_of_node for pool in pools.on_node(state.place) for slice_view in pool.slice_views
     )
 
 
 def with_devices(
-    shape: PodClass, state: NodeState, pools: PoolIndex, need: ExtendedNeed, found: Found
+    pod_class: PodClass, state: NodeState, pools: PoolIndex, need: ExtendedNeed, found: Found
 ) -> ExtendedNeed | Refusal:
     """Return what the pods need of the node with these devices, or why that is too much."""
-    of_claims = taken_of_node(shape.pod, _uses(shape, need, found), pools.device)
+    of_claims = taken_of_node(pod_class.pod, _uses(pod_class, need, found), pools.device)
     if isinstance(of_claims, Refusal):
         return of_claims
     if not of_claims:
         return need
-    whole = whole_need(shape.pod, need.node, of_claims)
+    whole = whole_need(pod_class.pod, need.node, of_claims)
     lacking = room_refusals(whole, state.free, state.allocatable)
     return lacking[0] if lacking else msgspec.structs.replace(need, node=whole)
 
@@ -50,11 +50,13 @@ def whole_need(pod: Pod, need: Resources, of_claims: TakenOfNode) -> Resources:
     return Resources({name: total.get(name) for name in sorted(names) if total.get(name)})
 
 
-def _uses(shape: PodClass, need: ExtendedNeed, found: Found) -> list[ClaimUse]:
-    planned = {item.claim.key: allocation for item, allocation in zip(shape.resolved.unallocated, found, strict=False)}
+def _uses(pod_class: PodClass, need: ExtendedNeed, found: Found) -> list[ClaimUse]:
+    planned = {
+        item.claim.key: allocation for item, allocation in zip(pod_class.resolved.unallocated, found, strict=False)
+    }
     uses = [
         ClaimUse(item.name, item.claim.metadata.name, (item.allocation or planned[item.claim.key]).devices.results)
-        for item in shape.resolved.claims
+        for item in pod_class.resolved.claims
     ]
     if need.special is not None:
         uses.append(ClaimUse("", "", found[-1].devices.results))

@@ -1,7 +1,7 @@
-"""Pods that ask for the same thing have one shape, and what is found out for one of them holds for all.
+"""Pods that ask for the same thing have one pod class, and what is found out for one of them holds for all.
 
-A shape is everything of a pod that a node's verdict depends on. Two pods whose claims were made from one template have
-the same shape as long as neither claim is allocated.
+A pod class is everything of a pod that a node's verdict depends on. Two pods whose claims were made from one template
+have the same pod class as long as neither claim is allocated.
 
 What tells classes apart is what rules read (`Rule.signature`) and what pods take. Three pods ask for one cpu; the third
 tolerates a taint. Names, labels that no rule reads and the images of containers make no difference:
@@ -16,7 +16,7 @@ tolerates a taint. Names, labels that no rule reads and the images of containers
 ... )
 >>> cache, classes = PodClassCache(), ClassIndex()
 >>> of_plain, of_other, of_tolerant = (
-...     cache.shape_of(pod, ResolvedClaims(), classes) for pod in (plain, other, tolerant)
+...     cache.class_of(pod, ResolvedClaims(), classes) for pod in (plain, other, tolerant)
 ... )
 >>> of_plain is of_other, of_plain is of_tolerant
 (True, False)
@@ -54,10 +54,10 @@ from dra_scheduling.model.claims import DeviceClaim, ResourceClaimSpec
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
 
-KEPT_SHAPES = 64
+KEPT_CLASSES = 64
 """So many are kept in any case."""
 KEPT_VERDICTS = 1_000_000
-"""Verdicts of nodes that all shapes may hold together, some 200 bytes each; a shape by itself counts for some, too."""
+"""Verdicts of nodes that all classes may hold together, some 200 bytes each; a class itself counts as several."""
 OWN_WEIGHT = 20
 
 NO_RESOURCES = frozenset[str]()
@@ -81,7 +81,7 @@ class ExtendedNeed(msgspec.Struct, frozen=True, kw_only=True):
 class Queries:
     """Queries by what claims ask for: pods that differ in anything else only have the answers of nodes in common.
 
-    One lives as long as a shape has it.
+    One lives as long as a pod class has it.
     """
 
     __slots__ = ("_known",)
@@ -98,7 +98,7 @@ class Queries:
 
 
 class PodClass:
-    """What all pods of one shape need, with the verdicts of all nodes on it."""
+    """What all pods of one class need, with the verdicts of all nodes on it."""
 
     __slots__ = (
         "_asked",
@@ -182,13 +182,13 @@ class PodClass:
 
 
 class PodClassCache:
-    """The shapes seen last, the least used forgotten first; all of them once a DeviceClass changes.
+    """The pod classes seen last, the least used forgotten first; all of them once a DeviceClass changes.
 
-    Their number is bounded by what they hold, not by itself: with one shape more than are kept, each of them would be
-    forgotten just before its turn, and every pod would cost a look at every node.
+    Their number is bounded by what they hold, not by itself: with one pod class more than are kept, each of them would
+    be forgotten just before its turn, and every pod would cost a look at every node.
     """
 
-    __slots__ = ("_features", "_kept_verdicts", "_queries", "_revision", "_rulebook", "_shapes")
+    __slots__ = ("_features", "_kept_verdicts", "_pod_classes", "_queries", "_revision", "_rulebook")
 
     def __init__(
         self,
@@ -199,35 +199,35 @@ class PodClassCache:
         self._rulebook = rulebook
         self._features = features
         self._kept_verdicts = kept_verdicts
-        self._shapes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
+        self._pod_classes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
         self._queries = Queries()
         self._revision = -1
 
-    def shape_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
-        """Return the pod's shape, or why its claims cannot be read as they stand."""
+    def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
+        """Return the pod's pod class, or why its claims cannot be read as they stand."""
         if self._revision != classes.revision:
-            self._shapes.clear()
+            self._pod_classes.clear()
             self._queries = Queries()
             self._revision = classes.revision
         key = _key(pod, resolved, self._rulebook.rules)
-        shape = self._shapes.get(key)
-        if shape is not None:
-            self._shapes.move_to_end(key)
-            return shape
+        pod_class = self._pod_classes.get(key)
+        if pod_class is not None:
+            self._pod_classes.move_to_end(key)
+            return pod_class
         parsed: list[ParsedClaim] = []
         for item in resolved.unallocated:
             claim = parse_claim(display_name(item), item.claim.spec, classes.classes, self._features)
             if isinstance(claim, Refusal):
                 return claim
             parsed.append(claim)
-        shape = self._shapes[key] = PodClass(pod, resolved, tuple(parsed), self._queries, self._rulebook)
+        pod_class = self._pod_classes[key] = PodClass(pod, resolved, tuple(parsed), self._queries, self._rulebook)
         self._make_room()
-        return shape
+        return pod_class
 
     def _make_room(self) -> None:
-        held = sum(OWN_WEIGHT + len(shape.ranking) for shape in self._shapes.values())
-        while held > self._kept_verdicts and len(self._shapes) > KEPT_SHAPES:
-            _, oldest = self._shapes.popitem(last=False)
+        held = sum(OWN_WEIGHT + len(pod_class.ranking) for pod_class in self._pod_classes.values())
+        while held > self._kept_verdicts and len(self._pod_classes) > KEPT_CLASSES:
+            _, oldest = self._pod_classes.popitem(last=False)
             held -= OWN_WEIGHT + len(oldest.ranking)
 
 
@@ -240,7 +240,7 @@ def _key(pod: Pod, resolved: ResolvedClaims, rules: tuple[Rule[Any], ...]) -> tu
     """Return all of the pod that a node's verdict may depend on: what the rules read, and what the pod takes.
 
     No volumes: a pod that needs a PersistentVolumeClaim is refused before, and the server gives every pod a volume of
-    a name of its own (`kube-api-access-...`), with which no two pods would ever have one shape.
+    a name of its own (`kube-api-access-...`), with which no two pods would ever have one pod class.
     """
     spec = pod.spec
     own = _encoder.encode(

@@ -1,7 +1,7 @@
-"""The nodes that take pods of one shape, best first, kept between pods and between cycles.
+"""The nodes that take pods of one class, best first, kept between pods and between cycles.
 
-The first look at a shape costs one evaluation per node. After that only nodes that changed are looked at again, so a
-thousand equal pods cost a thousand evaluations more, not a thousand times the cluster.
+The first look at a pod class costs one evaluation per node. After that only nodes that changed are looked at again, so
+a thousand equal pods cost a thousand evaluations more, not a thousand times the cluster.
 
 What nodes said of a trial is taken back with it: a ranking notes what it forgets meanwhile in the journal.
 """
@@ -22,13 +22,13 @@ NO_JOURNAL = Journal()
 
 
 class Fit(msgspec.Struct, frozen=True, gc=False):
-    """The node takes pods of the shape."""
+    """The node takes pods of the pod class."""
 
     score: Score
 
 
 class Refused(msgspec.Struct, frozen=True, gc=False):
-    """The node cannot take pods of the shape."""
+    """The node cannot take pods of the pod class."""
 
     refusal: Refusal
 
@@ -41,12 +41,12 @@ class Unknown(msgspec.Struct, frozen=True, gc=False):
 
 
 Verdict = Fit | Refused | Unknown
-Look = Callable[[str], Verdict | None]
+Evaluate = Callable[[str], Verdict | None]
 """Asks a node by name; None where there is no such node any more."""
 
 
 class Summary(msgspec.Struct, frozen=True):
-    """Why no node takes the shape: folded refusals, what could help, and whether a search ended without knowing."""
+    """Why no node takes the pod class: folded refusals, what could help, and whether a search ended without knowing."""
 
     folded: tuple[FoldedReason, ...]
     nodes: int
@@ -55,7 +55,7 @@ class Summary(msgspec.Struct, frozen=True):
 
 
 class Ranking:
-    """Summary of all nodes on one shape, with a heap of those that fit."""
+    """Summary of all nodes on one pod class, with a heap of those that fit."""
 
     __slots__ = (
         "_cursor",
@@ -92,12 +92,12 @@ class Ranking:
         """The number of nodes whose verdicts are kept."""
         return len(self._fits) + len(self._refusals)
 
-    def refresh(self, nodes: Iterable[str], changes: ChangeLog, look: Look) -> None:
+    def refresh(self, nodes: Iterable[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         """Look again at nodes that changed since the last refresh or were put off then; `nodes` are all there are."""
         changed = changes.since(self._cursor)
         self._heed_trial(changes)
         if changed is Everything.EVERYTHING:
-            self._look_at_all(nodes, changes, look)
+            self._evaluate_all(nodes, changes, evaluate)
             return
         if self._journal.is_kept:
             self._journal.note(self._place_setter())
@@ -106,16 +106,16 @@ class Ranking:
         self._cursor, self._domains_cursor = changes.end, changes.domains_end
         for node in sorted(changed | self._postponed):
             self._drop(node)
-            self._take_in(node, look(node))
+            self._take_in(node, evaluate(node))
 
-    def best(self, changes: ChangeLog, look: Look) -> str | None:
-        """Return the best node that still takes the shape.
+    def best(self, changes: ChangeLog, evaluate: Evaluate) -> str | None:
+        """Return the best node that still takes the pod class.
 
         A device that many nodes reach may have gone to another pod since they were judged: that can only turn a fit
         into a refusal, so it is enough to look again at the node on top.
         """
         if self._takes != changes.shared_takes:
-            self._verify_top(changes, look)
+            self._verify_top(changes, evaluate)
         self._settle_order()
         while self._heap:
             _, node, score = self._heap[0]
@@ -124,8 +124,8 @@ class Ranking:
             heapq.heappop(self._heap)
         return None
 
-    def in_order(self, changes: ChangeLog, look: Look) -> Iterator[str]:
-        """Yield the nodes that take the shape, the best first; refreshed before, and nothing may change meanwhile."""
+    def in_order(self, changes: ChangeLog, evaluate: Evaluate) -> Iterator[str]:
+        """Yield the nodes that take the class, the best first; refreshed before, and nothing may change meanwhile."""
         self._settle_order()
         heap, verified, passed = self._heap.copy(), set[str](), set[str]()
         is_stale = self._takes != changes.shared_takes
@@ -135,7 +135,7 @@ class Ranking:
                 continue
             if is_stale and node not in verified:
                 verified.add(node)
-                self.takes(node, changes, look)
+                self.takes(node, changes, evaluate)
                 found = self._fits.get(node)
                 if found != score:
                     if found is not None:
@@ -144,21 +144,21 @@ class Ranking:
             passed.add(node)
             yield node
 
-    def takes(self, node: str, changes: ChangeLog, look: Look) -> bool:
-        """Whether this node takes the shape, be it the best or not; refreshed before, as for `best`."""
+    def takes(self, node: str, changes: ChangeLog, evaluate: Evaluate) -> bool:
+        """Whether this node takes the pod class, be it the best or not; refreshed before, as for `best`."""
         if node in self._fits and self._takes != changes.shared_takes:
             self._heed_trial(changes)
             self._drop(node)
-            self._take_in(node, look(node))
+            self._take_in(node, evaluate(node))
         return node in self._fits
 
     def may_be_changed(self, node: str, change: ClusterEvent) -> bool:
-        """Whether a change of these kinds could make the node take the shape; so it may where nothing is known."""
+        """Whether a change of these kinds could make the node take the pod class; so it may where nothing is known."""
         verdict = self._refusals.get(node)
         return verdict is None or bool(verdict.refusal.wake & change)
 
     def summary(self) -> Summary:
-        """Return why no node takes the shape; asked for only when `best` has none."""
+        """Return why no node takes the pod class; asked for only when `best` has none."""
         if self._summary is None:
             said = self._refusals.values()
             refusals = [verdict.refusal for verdict in said]
@@ -170,7 +170,7 @@ class Ranking:
             self._summary = Summary(fold(refusals), len(refusals), wake, is_unknown)
         return self._summary
 
-    def _look_at_all(self, nodes: Iterable[str], changes: ChangeLog, look: Look) -> None:
+    def _evaluate_all(self, nodes: Iterable[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         former, start = self._state_setter(), changes.start
         for score in self._fits.values():
             self._order.dropped(score)
@@ -184,7 +184,7 @@ class Ranking:
                 former if tried is Everything.EVERYTHING else lambda: self._put_off(tried, start),
             )
         for node in sorted(nodes):
-            self._note(node, look(node))
+            self._note(node, evaluate(node))
         self._build_heap()
 
     def _heed_trial(self, changes: ChangeLog) -> None:
@@ -248,7 +248,7 @@ class Ranking:
 
         return put_back
 
-    def _verify_top(self, changes: ChangeLog, look: Look) -> None:
+    def _verify_top(self, changes: ChangeLog, evaluate: Evaluate) -> None:
         self._heed_trial(changes)
         if self._journal.is_kept:
             self._journal.note(self._place_setter())
@@ -257,7 +257,7 @@ class Ranking:
             _, node, score = self._heap[0]
             if self._fits.get(node) == score:
                 self._drop(node)
-                self._take_in(node, look(node))
+                self._take_in(node, evaluate(node))
                 if self._fits.get(node) == score:
                     return
             else:

@@ -70,8 +70,10 @@ def _names(bound: BoundDevices, devices: InstanceDevices) -> Iterator[str]:
         return
     indexes: Sequence[int] = bound.indexes
     if not indexes:
-        alike = [group.count for group in devices.groups if (group.driver, group.name) == (bound.driver, bound.name)]
-        indexes = range(max(alike, default=0))
+        equivalent = [
+            group.count for group in devices.groups if (group.driver, group.name) == (bound.driver, bound.name)
+        ]
+        indexes = range(max(equivalent, default=0))
     for index in indexes:
         yield at_index(bound.name, index)
 

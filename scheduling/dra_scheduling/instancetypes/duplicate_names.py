@@ -15,7 +15,7 @@ def namesake_fault(
 
     Of several the first by name is used; a type that is not sound takes no name away.
     """
-    alike = (
+    equivalent = (
         other.name
         for other in others
         if other.name < value.name
@@ -23,7 +23,7 @@ def namesake_fault(
         and other.shares_class_with(value)
         and isinstance(expand(other, features), Expanded)
     )
-    used = min(alike, default="")
+    used = min(equivalent, default="")
     if not used:
         return None
     message = f"{INSTANCE_TYPE_LABEL}={value.instance_type} are the nodes of InstanceType {used} already"

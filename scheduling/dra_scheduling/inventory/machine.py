@@ -31,7 +31,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
 
     `name` is what its nodes have as `node.kubernetes.io/instance-type`, `instance_type` the name of the InstanceType.
     `offerings` are those available, the cheapest first. `capacity` counts towards the limits of a NodePool;
-    `allocatable` is what pods may take, in base units. Machines whose `alike` is the same have the same devices.
+    `allocatable` is what pods may take, in base units. Machines whose `equivalent` is the same have the same devices.
     `daemons` are the DaemonSets whose pods may run on it, which `allocatable` is less by; `device_daemons` those of
     them that ask for devices. `unsettled` are those that do not run wherever the machine can be had.
     """
@@ -43,7 +43,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     allocatable: Mapping[str, int] = {}
     capacity: Mapping[str, int] = {}
     devices: DeviceHostType
-    alike: int = 0
+    equivalent: int = 0
     daemons: tuple[DaemonSetOverhead, ...] = ()
     unsettled: tuple[DaemonSetOverhead, ...] = ()
     device_daemons: tuple[ObjectKey, ...] = ()
@@ -85,7 +85,7 @@ def machine_of(instance_type: str, expanded: Expanded, devices: DeviceHostType) 
         allocatable=dict(expanded.allocatable.items()),
         capacity=in_base_units(expanded.capacity.items()),
         devices=devices,
-        alike=id(expanded.devices),
+        equivalent=id(expanded.devices),
     )
 
 

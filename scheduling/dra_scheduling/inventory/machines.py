@@ -19,7 +19,7 @@ from dra_scheduling.template_devices import DeviceHostType
 MAX_KEPT_ANSWERS = 4096
 
 
-class Kin(msgspec.Struct, frozen=True, kw_only=True):
+class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
     """Machines of the same devices and daemons, as bits: what is found out about the devices of one holds of all."""
 
     first: Machine
@@ -36,7 +36,7 @@ class MachineTable:
         "_load",
         "_offered",
         "everything",
-        "kin",
+        "machine_class",
         "machines",
         "plain",
     )
@@ -50,7 +50,7 @@ class MachineTable:
         self._offered: dict[Hashable, int] = {}
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
 
-        self.kin = tuple(_kin_of(self.machines))
+        self.machine_class = tuple(_classes_of(self.machines))
         self.plain = _bits(not machine.has_devices for machine in self.machines)
 
     def __len__(self) -> int:
@@ -63,12 +63,12 @@ class MachineTable:
 
     def daemons(self, mask: int) -> tuple[ObjectKey, ...]:
         """Return the DaemonSets that will take devices of machines of a set, by name."""
-        return tuple(sorted({key for one in self.kin_in(mask) for key in one.first.device_daemons}))
+        return tuple(sorted({key for one in self.classes_in(mask) for key in one.first.device_daemons}))
 
     def running(self, daemon: ObjectKey) -> int:
         """Return the machines that a DaemonSet will take devices of."""
         mask = 0
-        for one in self.kin:
+        for one in self.machine_class:
             if daemon in one.first.device_daemons:
                 mask |= one.members
         return mask
@@ -95,28 +95,28 @@ class MachineTable:
         """
         found = self._candidates.get(mask)
         if found is None:
-            found = tuple(_candidate_of(one.first, self.members(one.members & mask)) for one in self.kin_in(mask))
+            found = tuple(_candidate_of(one.first, self.members(one.members & mask)) for one in self.classes_in(mask))
             if len(self._candidates) >= MAX_KEPT_ANSWERS:
                 self._candidates.clear()
             self._candidates[mask] = found
         return found
 
-    def kin_in(self, mask: int) -> Iterator[Kin]:
+    def classes_in(self, mask: int) -> Iterator[MachineClass]:
         """Yield the kinds that machines of a set are of."""
-        return (one for one in self.kin if one.members & mask)
+        return (one for one in self.machine_class if one.members & mask)
 
     def with_devices_of(self, names: Iterable[str]) -> int:
         """Return the machines that have the devices of these types of `candidates`."""
         wanted = frozenset(names)
         mask = 0
-        for one in self.kin:
+        for one in self.machine_class:
             if one.first.name in wanted:
                 mask |= one.members
         return mask
 
-    def kin_names(self, mask: int) -> tuple[str, ...]:
+    def class_names(self, mask: int) -> tuple[str, ...]:
         """Return the names that the machines of a set have for the allocator."""
-        return tuple(one.first.name for one in self.kin_in(mask))
+        return tuple(one.first.name for one in self.classes_in(mask))
 
     def names(self, mask: int) -> tuple[str, ...]:
         """Return the names of a set of machines, in order."""
@@ -197,15 +197,15 @@ class MachineTable:
         return Resources(most)
 
 
-def _kin_of(machines: Sequence[Machine]) -> Iterator[Kin]:
+def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:
     firsts: dict[tuple[Hashable, ...], Machine] = {}
     masks: dict[tuple[Hashable, ...], int] = {}
     for number, machine in enumerate(machines):
-        kind: tuple[Hashable, ...] = (machine.alike, machine.device_daemons)
+        kind: tuple[Hashable, ...] = (machine.equivalent, machine.device_daemons)
         firsts.setdefault(kind, machine)
         masks[kind] = masks.get(kind, 0) | 1 << number
     for kind, first in firsts.items():
-        yield Kin(first=first, members=masks[kind])
+        yield MachineClass(first=first, members=masks[kind])
 
 
 def _candidate_of(first: Machine, members: Iterable[Machine]) -> DeviceHostType:

@@ -20,15 +20,15 @@ class NodeSlices:
         self._by_node: dict[str, dict[str, dict[str, dict[str, ResourceSlice]]]] = {}
         self._node_of: dict[str, tuple[str, ResourceSlice]] = {}
 
-    def apply(self, piece: ResourceSlice) -> frozenset[str]:
+    def apply(self, resource_slice: ResourceSlice) -> frozenset[str]:
         """Add a slice or take over its new state; return the nodes whose slices changed."""
-        left = self.remove(piece.metadata.name)
-        node = node_of(piece)
+        left = self.remove(resource_slice.metadata.name)
+        node = node_of(resource_slice)
         if not node:
             return left
-        pools = self._by_node.setdefault(node, {}).setdefault(piece.spec.driver, {})
-        pools.setdefault(piece.spec.pool.name, {})[piece.metadata.name] = piece
-        self._node_of[piece.metadata.name] = (node, piece)
+        pools = self._by_node.setdefault(node, {}).setdefault(resource_slice.spec.driver, {})
+        pools.setdefault(resource_slice.spec.pool.name, {})[resource_slice.metadata.name] = resource_slice
+        self._node_of[resource_slice.metadata.name] = (node, resource_slice)
         return left | {node}
 
     def remove(self, name: str) -> frozenset[str]:
@@ -36,14 +36,14 @@ class NodeSlices:
         known = self._node_of.pop(name, None)
         if known is None:
             return frozenset()
-        node, piece = known
+        node, resource_slice = known
         drivers = self._by_node[node]
-        pools = drivers[piece.spec.driver]
-        del pools[piece.spec.pool.name][name]
-        if not pools[piece.spec.pool.name]:
-            del pools[piece.spec.pool.name]
+        pools = drivers[resource_slice.spec.driver]
+        del pools[resource_slice.spec.pool.name][name]
+        if not pools[resource_slice.spec.pool.name]:
+            del pools[resource_slice.spec.pool.name]
         if not pools:
-            del drivers[piece.spec.driver]
+            del drivers[resource_slice.spec.driver]
         if not drivers:
             del self._by_node[node]
         return frozenset((node,))
@@ -58,8 +58,8 @@ class NodeSlices:
         return tuple(sorted(self._by_node.get(node, {})))
 
 
-def node_of(piece: ResourceSlice) -> str:
+def node_of(resource_slice: ResourceSlice) -> str:
     """Return the node that the slice is local to, empty if it is of none."""
-    if piece.spec.node_name:
-        return piece.spec.node_name
-    return next((owner.name for owner in piece.metadata.owner_references if owner.kind == NODE), "")
+    if resource_slice.spec.node_name:
+        return resource_slice.spec.node_name
+    return next((owner.name for owner in resource_slice.metadata.owner_references if owner.kind == NODE), "")

@@ -179,9 +179,9 @@ class Daemons:
             asked = None if self._is_there(key, spec) else self._ask(key)
             if asked is None:
                 continue
-            for kind, members in table.by_offer(asked.shape.extended):
+            for kind, members in table.by_offer(asked.pod_class.extended):
                 running = members & types & table.running(key)
-                need = asked.shape.need_on(kind, self._cluster.classes)
+                need = asked.pod_class.need_on(kind, self._cluster.classes)
                 claims = None if isinstance(need, Refusal) else asked.claims(need)
                 if running and claims is not None and isinstance(need, ExtendedNeed):
                     yield DaemonSetClaim(key, asked, need, claims, running)
@@ -203,9 +203,11 @@ class Daemons:
         resolved = ResolvedClaims(tuple(found))
         if admin_refusal(resolved, cluster.namespaces.get(key.namespace)) is not None:
             return None
-        shape = cluster.shapes.shape_of(pod, resolved, cluster.classes)
+        pod_class = cluster.pod_classes.class_of(pod, resolved, cluster.classes)
         return (
-            None if isinstance(shape, Refusal) else PendingPod(pod, shape, resolved, cluster.classes, cluster.features)
+            None
+            if isinstance(pod_class, Refusal)
+            else PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
         )
 
     def _claim_of(self, entry: PodResourceClaim, daemon: ObjectKey) -> PodClaim | None:

@@ -71,7 +71,7 @@ def _evaluate(host: PlannedNode, asked: PendingPod, variant: Variant, context: P
     types = _left_for(host, asked, offered, requirements)
     if isinstance(types, Refusal):
         return types
-    if asked.shape.has_devices:
+    if asked.pod_class.has_devices:
         types &= ~host.reserve_for_daemons(context).contested_within(requirements)
         if not types:
             return host_refusal("DaemonSetsContend", "its DaemonSets ask for more devices than there are")
@@ -102,11 +102,11 @@ def _nothing_offered(host: PlannedNode, variant: Variant) -> Refusal:
 
 def _left_for(host: PlannedNode, asked: PendingPod, offered: int, requirements: Requirements) -> int | Refusal:
     """Return the types that pods can rely on, and on which no DaemonSet has a host port that the pod wants."""
-    types = host.spec.rests.left(offered, has_devices=asked.shape.has_devices)
+    types = host.spec.backoffs.left(offered, has_devices=asked.pod_class.has_devices)
     if isinstance(types, Refusal):
         return types
     refusal: Refusal | None = None
-    for (port, daemon), machines in host.spec.table.holding_port(asked.shape.ports, requirements).items():
+    for (port, daemon), machines in host.spec.table.holding_port(asked.pod_class.ports, requirements).items():
         if types & machines:
             refusal = refusal or daemon_port_refusal(port, daemon)
             types &= ~machines
@@ -119,14 +119,14 @@ def _best_kind(
     """Return the cheapest placement among machines that serve extended resources in one way: one pod never mixes."""
     table, refusals = host.spec.table, list[Refusal]()
     best: tuple[float, HostPlacement] | None = None
-    kinds = [(kind, members & types) for kind, members in table.by_offer(asked.shape.extended) if members & types]
+    kinds = [(kind, members & types) for kind, members in table.by_offer(asked.pod_class.extended) if members & types]
     if len(kinds) > 1:
         kinds.sort(key=lambda one: table.cheapest(one[1], requirements))
     for kind, members in kinds:
         # The cheapest of a kind may not serve the pod: a kind is passed over only if all of it is dearer.
         if best is not None and table.cheapest(members, requirements) >= best[0]:
             break
-        need = asked.shape.need_on(kind, context.classes)
+        need = asked.pod_class.need_on(kind, context.classes)
         found = need if isinstance(need, Refusal) else _on_kind(host, asked, need, requirements, members, context)
         if isinstance(found, Refusal):
             refusals.append(found)

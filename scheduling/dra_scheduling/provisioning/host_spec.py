@@ -8,7 +8,7 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.devices import NodePlace
 from dra_scheduling.inventory.machines import MachineTable
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.provisioning.offering_backoff import Rests
+from dra_scheduling.provisioning.offering_backoff import TypeBackoffs
 from dra_scheduling.template_devices import DeviceHost
 
 
@@ -25,8 +25,8 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     """What does not change of a host while pods are added to it.
 
     `min_values` are how many values of a label have to remain possible. `node` is set where a node exists.
-    `rests` are machines that pods cannot rely on for the time being, `used_up` says of which offerings all machines are
-    in use. `is_cordoned` tells a node that takes no pods.
+    `backoffs` are machines that pods cannot rely on for the time being, `used_up` says of which offerings all machines
+    are in use. `is_cordoned` tells a node that takes no pods.
     """
 
     name: str
@@ -36,7 +36,7 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     taints: tuple[Taint, ...] = ()
     min_values: tuple[tuple[str, int], ...] = ()
     node: NodePlace | None = None
-    rests: Rests = Rests()
+    backoffs: TypeBackoffs = TypeBackoffs()
     used_up: tuple[str, ...] = ()
     is_cordoned: bool = False
 

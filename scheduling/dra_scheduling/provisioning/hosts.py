@@ -21,7 +21,7 @@ from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.in_flight_nodeclaims import planned_nodes
 from dra_scheduling.provisioning.node_allocatable_resources import OfNode
-from dra_scheduling.provisioning.offering_backoff import Resting, Rests
+from dra_scheduling.provisioning.offering_backoff import BackoffIndex, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.pending_pod_checks import ask
@@ -42,8 +42,8 @@ class Hosts:
     def __init__(self, cluster: Cluster, budget: SearchBudget, now: str, situation: PendingChanges) -> None:
         self._cluster = cluster
         self._situation = situation
-        self._resting = Resting(cluster, now)
-        self._rests: dict[MachineTable, Rests] = {}
+        self._backoff_index = BackoffIndex(cluster, now)
+        self._backoffs: dict[MachineTable, TypeBackoffs] = {}
         self._owed: dict[str, list[PendingPod]] = {}
         self._owing: dict[ObjectKey, str] = {}
         self._claims: dict[str, list[ObjectKey]] = {}
@@ -69,9 +69,9 @@ class Hosts:
         for host in planned_nodes(cluster, situation.in_flight):
             # What has become a node has registered, whatever others of its type did.
             failures = tuple(Failure) if host.spec.node is None else (Failure.DEVICES,)
-            rests = self._resting.of(host.spec.table, failures)
-            if rests.every:
-                host.spec = msgspec.structs.replace(host.spec, rests=rests)
+            backoffs = self._backoff_index.of(host.spec.table, failures)
+            if backoffs.every:
+                host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
             self._remember_nominated(host)
             self.all.append(host)
         self._shares_devices = any(True for _ in cluster.pools.wide())
@@ -82,7 +82,7 @@ class Hosts:
             name = self._owing.get(key)
             if name is not None:
                 self._replay_named(name)
-        if self._owed and self._shares_devices and asked.shape.has_devices:
+        if self._owed and self._shares_devices and asked.pod_class.has_devices:
             for host in self.all:
                 self.replay(host)
 
@@ -124,7 +124,7 @@ class Hosts:
         """Return the drivers whose devices have to appear on the node: of template devices that pods are to have."""
         claim = self._cluster.inventory.claims.get(host.spec.name)
         found = set(requested_drivers(claim)) if claim is not None else set[str]()
-        left = frozenset(host.spec.table.kin_names(host.types))
+        left = frozenset(host.spec.table.class_names(host.types))
         records = self.context.allocator.records
         for key in self._claims.get(host.spec.name, ()):
             record = records.get(key)
@@ -134,11 +134,11 @@ class Hosts:
                         found.update(use.device.driver for use in served.uses if use.is_template)
         return frozenset(found)
 
-    def rests(self, table: MachineTable) -> Rests:
+    def backoffs(self, table: MachineTable) -> TypeBackoffs:
         """Return the machines that have failed lately and are not to be tried again yet."""
-        found = self._rests.get(table)
+        found = self._backoffs.get(table)
         if found is None:
-            found = self._rests[table] = self._resting.of(table)
+            found = self._backoffs[table] = self._backoff_index.of(table)
         return found
 
     def _remember_nominated(self, host: PlannedNode) -> None:
@@ -158,7 +158,7 @@ class Hosts:
                     self._owing[key] = host.spec.name
 
     def _charge(self, host: PlannedNode, asked: PendingPod) -> ExtendedNeed | None:
-        need = asked.shape.need_on(host.kind_of(asked.shape.extended), self._cluster.classes)
+        need = asked.pod_class.need_on(host.kind_of(asked.pod_class.extended), self._cluster.classes)
         if isinstance(need, Refusal):
             return None
         host.add_pod(asked, need, self.context)

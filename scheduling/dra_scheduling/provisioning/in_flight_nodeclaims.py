@@ -55,7 +55,7 @@ def is_double(cluster: Cluster, claim: NodeClaim) -> bool:
     return bool(waiting) and all(_has_older(cluster, pod, claim) for pod in waiting)
 
 
-def in_vain(cluster: Cluster, pod: Pod) -> Iterator[tuple[NodeClaim, Node]]:
+def unused_nodes_for(cluster: Cluster, pod: Pod) -> Iterator[tuple[NodeClaim, Node]]:
     """Yield the NodeClaims that were made for the pod and are nodes that stand empty, with these."""
     for claim, state in cluster.nodes_made_for(pod):
         if state.node.is_being_set_up or state.node.spec.unschedulable or is_to_go(claim):

@@ -7,7 +7,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.hosts import there
-from dra_scheduling.provisioning.in_flight_nodeclaims import as_promised, in_vain
+from dra_scheduling.provisioning.in_flight_nodeclaims import as_promised, unused_nodes_for
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.plan_context import PlanContext
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
@@ -16,13 +16,13 @@ from dra_scheduling.state.node_state import NodeState
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
 
 
-def made_in_vain(cluster: Cluster, asked: PendingPod, context: PlanContext) -> Refusal | None:
+def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanContext) -> Refusal | None:
     """Return why a node made for the pod does not take it, where another one is promised to be no different.
 
     What keeps the pod from that node would keep it from the next one: it is not what was promised. Where the promise
     has changed, or does not hold for the pod any more, there is another node to plan.
     """
-    for claim, node in in_vain(cluster, asked.pod):
+    for claim, node in unused_nodes_for(cluster, asked.pod):
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:
             continue

@@ -21,15 +21,15 @@ class RefusalSource(NamedTuple):
     name: str = ""
 
 
-def told(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
+def merge(said: Iterable[tuple[RefusalSource, Refusal]]) -> tuple[Refusal, ...]:
     """Return the refusals in order, each with all who say so and with the figures of the nearest of them.
 
     Hosts that are not for the pod come last, so that those that would be are not hidden behind them.
     """
-    alike: dict[tuple[str, str], list[tuple[RefusalSource, Refusal]]] = {}
-    for speaker, refusal in said:
-        alike.setdefault((refusal.reason, refusal.message), []).append((speaker, refusal))
-    ordered = sorted(alike.items(), key=lambda one: one[0][0] in NOT_FOR_THE_POD)
+    equivalent: dict[tuple[str, str], list[tuple[RefusalSource, Refusal]]] = {}
+    for source, refusal in said:
+        equivalent.setdefault((refusal.reason, refusal.message), []).append((source, refusal))
+    ordered = sorted(equivalent.items(), key=lambda one: one[0][0] in NOT_FOR_THE_POD)
     return tuple(_as_one([who for who, _ in same], [refusal for _, refusal in same]) for _, same in ordered)
 
 
@@ -44,8 +44,8 @@ def _as_one(who: Sequence[RefusalSource], refusals: Sequence[Refusal]) -> Refusa
 
 
 def _called(who: Sequence[RefusalSource]) -> str:
-    kinds = [speaker.kind for speaker in who if not speaker.name]
-    pools = [speaker.name for speaker in who if speaker.name]
+    kinds = [source.kind for source in who if not source.name]
+    pools = [source.name for source in who if source.name]
     if pools:
         kinds.append(f"{NODE_POOL}{'s' if len(pools) > 1 else ''} {in_short(pools, MOST_NAMED)}")
     return ", ".join(kinds)
@@ -69,7 +69,7 @@ class TriedHosts:
 
         return put_back
 
-    def told(self) -> tuple[Refusal, ...]:
+    def merge(self) -> tuple[Refusal, ...]:
         """Return what is held against the last variant: one that was given up in the end is of no interest."""
         last = max((number for number, _ in self.refusals), default=0)
-        return told((who, refusal) for (number, who), refusal in self.refusals.items() if number == last)
+        return merge((who, refusal) for (number, who), refusal in self.refusals.items() if number == last)

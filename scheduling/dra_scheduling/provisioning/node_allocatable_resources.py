@@ -40,10 +40,10 @@ class OfNode:
         Types of which its devices take nothing are left out.
         """
         found: dict[str, Resources | Refusal] = {}
-        for kin in spec.table.kin_in(types):
-            share = self._share(asked, need, kin.first, answer)
+        for machine_class in spec.table.classes_in(types):
+            share = self._share(asked, need, machine_class.first, answer)
             if share is not None:
-                found[kin.first.name] = share
+                found[machine_class.first.name] = share
         return found
 
     def _share(

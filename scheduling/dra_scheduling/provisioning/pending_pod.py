@@ -1,4 +1,4 @@
-"""A pod that is to be planned for: its shape, its variants, and its claims as the allocator wants them."""
+"""A pod that is to be planned for: its pod class, its variants, and its claims as the allocator wants them."""
 
 from collections.abc import Hashable
 
@@ -24,7 +24,7 @@ _encoder = msgspec.json.Encoder(enc_hook=str)
 
 
 class PendingPod:
-    """One pod, with what was found out about it; pods of one shape and without claims of their own share `group`."""
+    """One pod, with what was found out about it; pods of one class and without claims of their own share `group`."""
 
     __slots__ = (
         "_claims",
@@ -37,30 +37,32 @@ class PendingPod:
         "is_monotone",
         "plain_checks",
         "pod",
+        "pod_class",
         "resolved",
-        "shape",
         "variants",
     )
 
     def __init__(
-        self, pod: Pod, shape: PodClass, resolved: ResolvedClaims, classes: ClassIndex, features: Features
+        self, pod: Pod, pod_class: PodClass, resolved: ResolvedClaims, classes: ClassIndex, features: Features
     ) -> None:
         self.pod = pod
-        self.shape = shape
+        self.pod_class = pod_class
         self.resolved = resolved
-        self.variants: tuple[Variant, ...] = variants(pod, demands(shape.checks))
-        self.domain_checks = tuple(one for one in shape.checks if one.domains is not None)
+        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks))
+        self.domain_checks = tuple(one for one in pod_class.checks if one.domains is not None)
         """The rules that look across nodes, which decide where a host may be."""
-        self.is_monotone = all(one.rule.monotone for one in shape.checks)
+        self.is_monotone = all(one.rule.monotone for one in pod_class.checks)
         """Whether a host that refused the pod refuses it for the rest of the plan, which only ever adds pods."""
         self.checks = tuple(
-            one for one in shape.checks if not (one.rule.is_of_instance_type or one.terms() or one.domains is not None)
+            one
+            for one in pod_class.checks
+            if not (one.rule.is_of_instance_type or one.terms() or one.domains is not None)
         )
         """The rules to ask whatever the labels and the machine are; `plain_checks` are those to ask of plain hosts."""
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
         own = tuple(item.claim.key for item in resolved.claims if item.claim.metadata.controller is None)
-        self.group: Hashable = (shape, own)
+        self.group: Hashable = (pod_class, own)
         self._content: tuple[bytes, ...] | None = None
         self._classes = classes
         self._features = features
@@ -71,7 +73,7 @@ class PendingPod:
         """What the claims ask for, whatever they are called; empty where more than that matters."""
         if self._content is None:
             items = self.resolved.claims
-            is_plain = not self.shape.extended and all(item.allocation is None for item in items)
+            is_plain = not self.pod_class.extended and all(item.allocation is None for item in items)
             self._content = tuple(_encoder.encode(item.claim.spec) for item in items) if is_plain else ()
         return self._content
 

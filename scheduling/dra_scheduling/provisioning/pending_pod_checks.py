@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.pod_claims import ResolvedClaims, resolve
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import shape_of, usable_claims
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -28,10 +28,10 @@ def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> Pen
 def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> PendingPod | Refusal:
     if isinstance(resolved, Refusal):
         return resolved
-    shape = shape_of(cluster, pod, resolved)
-    if isinstance(shape, Refusal):
-        return shape
-    return PendingPod(pod, shape, resolved, cluster.classes, cluster.features)
+    pod_class = class_of(cluster, pod, resolved)
+    if isinstance(pod_class, Refusal):
+        return pod_class
+    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
 
 
 def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims | Refusal:

@@ -95,7 +95,7 @@ class PlannedNode:
         for name, amount in need.node.items():
             self.used[name] = self.used.get(name, 0) + amount
         self._amounts[asked.pod.metadata.uid] = need.node.amounts
-        self.ports += asked.shape.ports
+        self.ports += asked.pod_class.ports
         self.pods.append(asked.pod)
 
     def remove_pod(self, asked: PendingPod, context: PlanContext) -> None:
@@ -105,7 +105,7 @@ class PlannedNode:
         for name, amount in self._amounts.pop(uid, {}).items():
             self.used[name] -= amount
         ports = list(self.ports)
-        for port in asked.shape.ports:
+        for port in asked.pod_class.ports:
             ports.remove(port)
         self.ports = tuple(ports)
         self.pods = [pod for pod in self.pods if pod.metadata.uid != uid]
@@ -194,7 +194,7 @@ class PlannedNode:
     def _keep_devices(self, context: PlanContext) -> None:
         """Free devices of types that are ruled out, and those for DaemonSets where the host cannot be any more."""
         if self._has_devices:
-            context.allocator.retain(self.spec.name, self.spec.table.kin_names(self.types))
+            context.allocator.retain(self.spec.name, self.spec.table.class_names(self.types))
         if self.spec.node is None and self._daemons is not None and self._daemons.holders:
             context.allocator.confine(self.spec.name, self.requirements)
 

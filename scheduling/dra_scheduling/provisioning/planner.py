@@ -1,7 +1,7 @@
 """Where pods go that no node takes: to a node about to have room, one being set up, a planned NodeClaim, or a new one.
 
 The order of hosts is fixed; within one kind the first that takes the pod wins, so that nodes are filled before new ones
-are made. Pods of one shape are planned together: a host that refused one of them is not asked again, since a plan only
+are made. Pods of one class are planned together: a host that refused one of them is not asked again, since a plan only
 ever adds to it.
 """
 
@@ -23,11 +23,11 @@ from dra_scheduling.provisioning.foreign_taints import awaits_tainted_node
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
-from dra_scheduling.provisioning.loop_guard import made_in_vain
+from dra_scheduling.provisioning.loop_guard import would_repeat_failure
 from dra_scheduling.provisioning.merge_refusals import NODE_POOL, NOT_FOR_THE_POD, RefusalSource, TriedHosts
 from dra_scheduling.provisioning.nodeclaim_builder import claim_name, extended, written
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.offering_backoff import REASONS, Rests
+from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.pending_pod_checks import ask
@@ -184,7 +184,7 @@ class Planner:
     def _waits(self, asked: PendingPod) -> Refusal | None:
         """Return why a node that was made for the pod keeps it from another one, None if there is no such node."""
         options, context = self._options, self._hosts.context
-        refusal = made_in_vain(self._cluster, asked, context)
+        refusal = would_repeat_failure(self._cluster, asked, context)
         return refusal or awaits_tainted_node(
             self._cluster, asked, context, now=options.now, gate_seconds=options.gate_seconds
         )
@@ -220,12 +220,12 @@ class Planner:
             )
             if found is not None:
                 return found
-        told = (*unusable_pools(self._cluster, asked), *tried.told())
+        told = (*unusable_pools(self._cluster, asked), *tried.merge())
         return told or pools_without_nodes(self._cluster) or (NO_NODE_POOL,)
 
     def _on_known_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
         self._hosts.replay_for(asked)
-        for is_plain in (None,) if asked.shape.has_devices else (True, False):
+        for is_plain in (None,) if asked.pod_class.has_devices else (True, False):
             found = self._among_hosts(asked, number, variant, tried, is_plain=is_plain)
             if found is not None:
                 return found
@@ -263,7 +263,7 @@ class Planner:
     def _open(self, host: PlannedNode, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
         """Return a placement on a NodeClaim that is not written yet, without devices where the pod needs none."""
         every, plain = host.types, host.types & host.spec.table.plain
-        if plain and plain != every and not asked.shape.has_devices:
+        if plain and plain != every and not asked.pod_class.has_devices:
             host.types = plain
             found = evaluate_host(host, asked, variant, self._hosts.context)
             if isinstance(found, HostPlacement):
@@ -274,8 +274,8 @@ class Planner:
     def _on_new_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
         context = self._hosts.context
         for template in self._cluster.inventory.templates():
-            speaker = RefusalSource(NODE_POOL, template.name)
-            if (number, speaker) in tried.refusals and asked.is_monotone:
+            source = RefusalSource(NODE_POOL, template.name)
+            if (number, source) in tried.refusals and asked.is_monotone:
                 continue
             point = len(context.journal)
             host = self._new_host(template, asked, variant)
@@ -291,10 +291,10 @@ class Planner:
             if isinstance(placement, Refusal):
                 if isinstance(host, PlannedNode):
                     placement = self._beyond_limits(host, asked, variant, placement)
-                    placement = self._beside_rests(host, asked, variant, placement)
+                    placement = self._with_backoffs(host, asked, variant, placement)
                     # What its DaemonSets were given is free again: the host is not to be.
                     context.journal.rollback(point)
-                tried.refusals[number, speaker] = placement
+                tried.refusals[number, source] = placement
         return None
 
     def _beyond_limits(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
@@ -307,16 +307,16 @@ class Planner:
         host.types = within
         return refusal if isinstance(placement, Refusal) else LIMIT_REACHED
 
-    def _beside_rests(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
+    def _with_backoffs(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
         """Return the refusal with the types that would serve the pod if they had not failed lately."""
-        rests, has_devices = host.spec.rests, asked.shape.has_devices
-        if refusal.reason in REASONS.values() or not rests.among(host.types, has_devices=has_devices):
+        backoffs, has_devices = host.spec.backoffs, asked.pod_class.has_devices
+        if refusal.reason in REASONS.values() or not backoffs.among(host.types, has_devices=has_devices):
             return refusal
-        host.spec = msgspec.structs.replace(host.spec, rests=Rests())
+        host.spec = msgspec.structs.replace(host.spec, backoffs=TypeBackoffs())
         placement = evaluate_host(host, asked, variant, self._hosts.context)
-        if isinstance(placement, Refusal) or not rests.among(placement.types, has_devices=has_devices):
+        if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
             return refusal
-        told = rests.told(placement.types, has_devices=has_devices)
+        told = backoffs.describe(placement.types, has_devices=has_devices)
         return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {told}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
@@ -328,7 +328,7 @@ class Planner:
             node_pool=template.name,
             taints=template.taints,
             min_values=template.min_values,
-            rests=self._hosts.rests(self._cluster.inventory.table(template)),
+            backoffs=self._hosts.backoffs(self._cluster.inventory.table(template)),
             used_up=used_up,
         )
         types = self._limits.within(template, table) if table.everything else 0
@@ -369,10 +369,10 @@ class Planner:
 
 def planning_order(asked: PendingPod) -> tuple[object, ...]:
     """Return what orders pods that are planned together: the most urgent first, then the hardest to place."""
-    requests = asked.shape.requests
+    requests = asked.pod_class.requests
     return (
         -asked.pod.spec.priority,
-        not asked.shape.has_devices,
+        not asked.pod_class.has_devices,
         -requests.get("cpu"),
         -requests.get("memory"),
         asked.pod.rank,
@@ -381,5 +381,5 @@ def planning_order(asked: PendingPod) -> tuple[object, ...]:
 
 def _least_of(asked: Iterable[PendingPod]) -> Mapping[str, int]:
     """Return what each of these pods takes at least."""
-    requests = [one.shape.requests for one in asked]
+    requests = [one.pod_class.requests for one in asked]
     return {name: min((one.get(name) for one in requests), default=0) for name in (CPU, "memory", PODS)}

@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
-from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, told_once
+from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
@@ -43,6 +43,6 @@ def unplaced(pod: Pod, refusals: tuple[Refusal, ...]) -> Unschedulable | OutOfBu
     shown = [one.message for one in folded[:SHOWN_REASONS]]
     if len(folded) > SHOWN_REASONS:
         shown.append(f"{len(folded) - SHOWN_REASONS} other reasons")
-    message = told_once("no new node: " + "; ".join(shown), folded)
+    message = without_repeated_hints("no new node: " + "; ".join(shown), folded)
     is_unknown = any(one.reason == OUT_OF_BUDGET for one in refusals)
     return (OutOfBudget if is_unknown else Unschedulable)(pod=pod, message=message, reasons=folded, wake=wake)

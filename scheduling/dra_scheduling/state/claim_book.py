@@ -30,7 +30,7 @@ class Intent(NamedTuple):
     claim_uid: str = ""
 
 
-class _Standing(NamedTuple):
+class _ClaimState(NamedTuple):
     """What decisions read of a claim: a change of anything else helps no pod.
 
     The claim controller may take a finished consumer out and put it back hundreds of times a second while another one
@@ -82,7 +82,7 @@ class ClaimBook:
 
     def apply(self, claim: ResourceClaim) -> ClusterEvent:
         """Take over a claim's state; return what pods it could help."""
-        standing = self._standing(claim.key)
+        state = self._state_of(claim.key)
         before = self._claims.get(claim.key)
         freed: list[DeviceID] = []
         if before is not None:
@@ -94,7 +94,7 @@ class ClaimBook:
         if owner:
             self._special.setdefault(owner, set()).add(claim.key)
         freed += self.hold(_claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
-        change = ClusterEvent.NOTHING if self._standing(claim.key) == standing else ClusterEvent.CLAIMS
+        change = ClusterEvent.NOTHING if self._state_of(claim.key) == state else ClusterEvent.CLAIMS
         return change | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def remove(self, key: ObjectKey) -> ClusterEvent:
@@ -170,12 +170,12 @@ class ClaimBook:
         written = claim.status.allocation if claim is not None else None
         return written or self.intended_allocation(key), self._is_full(key)
 
-    def _standing(self, key: ObjectKey) -> _Standing | None:
+    def _state_of(self, key: ObjectKey) -> _ClaimState | None:
         claim = self._claims.get(key)
         if claim is None:
             return None
         allocation, controller = claim.status.allocation, claim.metadata.controller
-        return _Standing(
+        return _ClaimState(
             uid=claim.metadata.uid,
             controller=controller.uid if controller is not None else "",
             special_owner=special_owner(claim),

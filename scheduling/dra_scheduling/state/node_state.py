@@ -39,7 +39,7 @@ class NodeOffer(msgspec.Struct, frozen=True, eq=False):
 
 
 class NodeSignature:
-    """What a node offers and what is left of it. Nodes with one standing have the same; told apart by identity."""
+    """What a node offers and what is left of it. Nodes with one signature have the same; told apart by identity."""
 
     __slots__ = ()
 
@@ -66,7 +66,7 @@ class NodeState:
 
     __slots__ = (
         "_offer",
-        "_standing",
+        "_signature",
         "allocatable",
         "charges",
         "free",
@@ -89,7 +89,7 @@ class NodeState:
         self.is_guarded = _is_guarded(node)
         self._offer = offer = _offer_of(tuple(_base_units(node).items()))
         self.allocatable, self.offered, self.offers_devices = offer.allocatable, offer.offered, offer.offers_devices
-        self._standing: NodeSignature | None = None
+        self._signature: NodeSignature | None = None
         self.free = dict(self.allocatable)
         for charge in self.charges.values():
             self._subtract(charge.amounts)
@@ -111,17 +111,17 @@ class NodeState:
     def give_back(self, charge: PodCharge) -> None:
         """Give back the room of a pod that was taken out of `charges`."""
         free = self.free
-        self._standing = None
+        self._signature = None
         for name, amount in charge.amounts.items():
             if name in free:
                 free[name] += amount
 
     @property
-    def standing(self) -> NodeSignature:
+    def signature(self) -> NodeSignature:
         """What the node offers and has left, as one object for all nodes of which the same is true."""
-        if self._standing is None:
-            self._standing = _standing_of(self._offer, tuple(self.free.values()))
-        return self._standing
+        if self._signature is None:
+            self._signature = _signature_of(self._offer, tuple(self.free.values()))
+        return self._signature
 
     @property
     def used_ports(self) -> frozenset[HostPort]:
@@ -134,7 +134,7 @@ class NodeState:
 
     def _subtract(self, amounts: Mapping[str, int]) -> None:
         free = self.free
-        self._standing = None
+        self._signature = None
         for name, amount in amounts.items():
             if name in free:
                 free[name] -= amount
@@ -148,7 +148,7 @@ def _offer_of(amounts: tuple[tuple[str, int], ...]) -> NodeOffer:
 
 
 @lru_cache(maxsize=65_536)
-def _standing_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:  # noqa: ARG001 - the cache keeps one for each
+def _signature_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:  # noqa: ARG001 - the cache keeps one for each
     return NodeSignature()
 
 

@@ -25,10 +25,10 @@ class PodIndex(Protocol):
     def release(self, pod: Pod, labels: Labels) -> None:
         """Count it no longer; both are what they were when it was counted."""
 
-    def judge(self) -> None:
+    def update_domains(self) -> None:
         """Find out what the counts mean that changed; called once after all that changed together."""
 
-    def judge_all(self) -> None:
+    def update_all_domains(self) -> None:
         """Find out what all counts mean now that there are other nodes, or nodes with other labels."""
 
 
@@ -74,7 +74,7 @@ class PodIndexes:
                 index.release(before.pod, before.labels)
             if placed is not None:
                 index.reserve(placed.pod, placed.labels)
-            index.judge()
+            index.update_domains()
         if placed is None:
             del self._placed[key]
         else:
@@ -85,5 +85,5 @@ class PodIndexes:
         """Let all be judged anew, because there are other nodes, or with other labels; return what this could help."""
         openings = self._changes.openings
         for index in self._indexes:
-            index.judge_all()
+            index.update_all_domains()
         return ClusterEvent.NOTHING if openings == self._changes.openings else ClusterEvent.DOMAINS

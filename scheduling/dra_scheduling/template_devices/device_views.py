@@ -17,7 +17,7 @@ from dra_scheduling.template_devices.template_search_space import TemplateSearch
 class DeviceViews:
     """Boards for the types of one candidate; types that hold the same of a published pool share its stock."""
 
-    __slots__ = ("_bindings", "_candidate", "_published", "_seeds", "_stocks", "_tracker")
+    __slots__ = ("_bindings", "_candidate", "_free_devices", "_published", "_seeds", "_tracker")
 
     def __init__(
         self,
@@ -32,14 +32,14 @@ class DeviceViews:
         self._tracker = tracker
         self._bindings = bindings
         self._seeds = seeds
-        self._stocks: dict[tuple[PoolOnNode, Uses], FreeDevices] = {}
+        self._free_devices: dict[tuple[PoolOnNode, Uses], FreeDevices] = {}
 
     def board(
         self, one: DeviceHostType, reached: Sequence[PoolOnNode], attributes: Sequence[AttributeSource]
     ) -> TemplateSearchSpace:
         """Return the devices for one type where these published pools are reached."""
-        published = [(pool, self._published_stock(one, pool)) for pool in reached]
-        templates = [(pool, self._template_stock(one, pool)) for pool in one.devices.pools]
+        published = [(pool, self._available_published(one, pool)) for pool in reached]
+        templates = [(pool, self._available_templates(one, pool)) for pool in one.devices.pools]
         node_pool = self._candidate.node_pool
         bound = {
             name: self._bindings.components(Scope(name, node_pool, one.name))
@@ -48,18 +48,18 @@ class DeviceViews:
         }
         return TemplateSearchSpace(published, templates, {name: found for name, found in bound.items() if found})
 
-    def _published_stock(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
+    def _available_published(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
         own = self._tracker.own_published(self._candidate, one.name, pool.key)
-        found = self._stocks.get((pool, own))
+        found = self._free_devices.get((pool, own))
         if found is None:
             home = self._published.find(pool.key)
             seen = None if home is None else self._tracker.seen(home, self._candidate.name, own)
-            found = self._stocks[pool, own] = pool.stock_with(seen)
+            found = self._free_devices[pool, own] = pool.free_devices_with(seen)
         return found
 
-    def _template_stock(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
+    def _available_templates(self, one: DeviceHostType, pool: PoolOnNode) -> FreeDevices:
         own = self._tracker.own_templates(self._candidate, one.name, pool.key)
         seed = self._seeds.get(pool.key, NOTHING_TAKEN)
         if not own and seed is NOTHING_TAKEN:
             return one.devices.fresh[pool]
-        return pool.stock_with(SeenDevices(seed, (), own))
+        return pool.free_devices_with(SeenDevices(seed, (), own))

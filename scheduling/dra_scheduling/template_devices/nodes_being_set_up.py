@@ -52,9 +52,9 @@ def template_seeds(
 def _held(
     node: NodePlace, promised: frozenset[str], published: Published, tracker: AllocationTracker
 ) -> Iterator[tuple[Pool, Device]]:
-    for pool, piece in published.own_of(node, promised):
+    for pool, resource_slice in published.own_of(node, promised):
         taken = tracker.seed(pool).taken
-        for device in piece.devices:
+        for device in resource_slice.devices:
             if taken.has(device.name):
                 yield pool, device
 

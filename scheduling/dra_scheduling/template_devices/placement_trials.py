@@ -26,7 +26,7 @@ NO_OFFERING = "NoOffering"
 class PlacementTrial(msgspec.Struct, frozen=True, kw_only=True):
     """What the instance types answered at one place, each list by name."""
 
-    stage: ReachDomain
+    domain: ReachDomain
     served: tuple[TypeServed, ...] = ()
     pruned: tuple[Pruned, ...] = ()
     unfinished: tuple[str, ...] = ()
@@ -56,23 +56,25 @@ class SearchContext(msgspec.Struct, frozen=True, kw_only=True):
 
     types: tuple[DeviceHostType, ...]
     question: Question
-    shelves: DeviceViews
+    views: DeviceViews
     requirements: Requirements
 
 
-def rounds(panel: SearchContext, stages: ReachDomains, budget: SearchBudget) -> Iterator[PlacementTrial]:
+def rounds(context: SearchContext, domains: ReachDomains, budget: SearchBudget) -> Iterator[PlacementTrial]:
     """Yield one round a place, until no other place can be better; at least one."""
     seen: list[tuple[int, frozenset[str]]] = []
-    for stage in stages.stages:
-        offered = _offered(panel, stage.place.box)
+    for domain in domains.domains:
+        offered = _offered(context, domain.place.box)
         names = frozenset(one.name for one in offered)
-        if stages.is_independent and any(not stage.holding & ~holding and names <= others for holding, others in seen):
+        if domains.is_independent and any(
+            not domain.holding & ~holding and names <= others for holding, others in seen
+        ):
             continue
-        seen.append((stage.holding, names))
-        found = _round(panel, stage, offered, budget)
+        seen.append((domain.holding, names))
+        found = _round(context, domain, offered, budget)
         budget = budget.after(found.steps)
         yield found
-        if found.is_unbeaten(len(panel.types)):
+        if found.is_unbeaten(len(context.types)):
             return
 
 
@@ -82,16 +84,16 @@ def best_of(found: Sequence[PlacementTrial]) -> PlacementTrial:
 
 
 def _round(
-    panel: SearchContext, stage: ReachDomain, offered: Sequence[DeviceHostType], budget: SearchBudget
+    context: SearchContext, domain: ReachDomain, offered: Sequence[DeviceHostType], budget: SearchBudget
 ) -> PlacementTrial:
-    question, query = panel.question, panel.question.query
+    question, query = context.question, context.question.query
     served, pruned, unfinished, steps = list[TypeServed](), list[Pruned](), list[str](), 1
     for one in offered:
-        board = panel.shelves.board(one, stage.pools, query.attributes)
+        board = context.views.board(one, domain.pools, query.attributes)
         if not query.learn((pool for _, pool, _ in board.pools), budget.is_late):
             unfinished.append(one.name)
             continue
-        looks = board.looks(lambda pool, stock: pool.face_with(query.outlook, stock))
+        looks = board.looks(lambda pool, free_devices: pool.content_with(query.claim_interest, free_devices))
         answer: Answer | None = question.known(looks)
         if answer is None:
             left = budget.after(steps)
@@ -104,14 +106,14 @@ def _round(
                 question.keep(looks, answer)
         match answer:
             case Chosen():
-                served.append(served_by(one.name, query, answer, board, stage.place))
+                served.append(served_by(one.name, query, answer, board, domain.place))
             case Exhausted():
                 unfinished.append(one.name)
             case _:
                 pruned.append(Pruned(one.name, _explained(answer.refusal, board, question)))
-    pruned += _without_offering(panel.types, offered)
+    pruned += _without_offering(context.types, offered)
     return PlacementTrial(
-        stage=stage, served=tuple(served), pruned=tuple(pruned), unfinished=tuple(unfinished), steps=steps
+        domain=domain, served=tuple(served), pruned=tuple(pruned), unfinished=tuple(unfinished), steps=steps
     )
 
 
@@ -122,13 +124,13 @@ def _explained(refusal: Refusal, board: TemplateSearchSpace, question: Question)
     return in_words(refusal, words_for(doubtful))
 
 
-def _offered(panel: SearchContext, box: Requirements) -> tuple[DeviceHostType, ...]:
+def _offered(context: SearchContext, box: Requirements) -> tuple[DeviceHostType, ...]:
     """Return the types that can be had within the box; who is asked was had without it."""
-    if box.by_key == panel.requirements.by_key:
-        return panel.types
+    if box.by_key == context.requirements.by_key:
+        return context.types
     verdicts: dict[object, bool] = {(): True}
     kept = []
-    for one in panel.types:
+    for one in context.types:
         is_had = verdicts.get(one.offerings)
         if is_had is None:
             is_had = verdicts[one.offerings] = any(box.conflict(offering) is None for offering in one.offerings)

@@ -20,7 +20,7 @@ class ReachableDevices(msgspec.Struct, frozen=True, kw_only=True):
     """Devices of one slice (as bits) that the same nodes reach; none of a slice that only tells what is wrong."""
 
     pool: Pool
-    piece: IndexedSlice
+    indexed_slice: IndexedSlice
     devices: int
     term: Term
 
@@ -45,11 +45,11 @@ class Published:
         """Return a pool, whoever reaches it."""
         return self._index.find(key)
 
-    def counts(self, piece: IndexedSlice) -> bool:
+    def counts(self, indexed_slice: IndexedSlice) -> bool:
         """Whether the slice belongs to no node, or to one that is initialized."""
         if self._initialized is None:
             return True
-        owners = [owner.name for owner in piece.content.metadata.owner_references if owner.kind == "Node"]
+        owners = [owner.name for owner in indexed_slice.content.metadata.owner_references if owner.kind == "Node"]
         return all(name in self._initialized for name in owners)
 
     def on_node(self, node: NodePlace, promised: frozenset[str] = frozenset()) -> tuple[PoolOnNode, ...]:
@@ -67,13 +67,13 @@ class Published:
         for view in self._index.on_node(node):
             pool = self._index.find(view.key)
             stand_in = node.name if view.key.driver in promised else ""
-            for sight in view.sights:
-                if pool is not None and not self._counts_beside(sight.piece, stand_in):
-                    yield pool, sight.piece
+            for slice_view in view.slice_views:
+                if pool is not None and not self._counts_beside(slice_view.indexed_slice, stand_in):
+                    yield pool, slice_view.indexed_slice
 
-    def spots(self, requirements: Requirements) -> tuple[ReachableDevices, ...]:
+    def device_groups(self, requirements: Requirements) -> tuple[ReachableDevices, ...]:
         """Return what nodes that do not exist yet could reach."""
-        found = (spot for pool in self._index.wide() for spot in self._spots_of(pool))
+        found = (device_group for pool in self._index.wide() for device_group in self._device_groups_of(pool))
         return narrowed(found, requirements)
 
     def is_near(self, device: DeviceID, requirements: Requirements) -> bool:
@@ -82,30 +82,32 @@ class Published:
         term = None if placement is None else _term_of(placement)
         return term is not None and requirements.conflict(term) is None
 
-    def lay(self, spots: Iterable[ReachableDevices]) -> tuple[PoolOnNode, ...]:
+    def lay(self, device_groups: Iterable[ReachableDevices]) -> tuple[PoolOnNode, ...]:
         """Return the pools with the devices of these spots and no others, by driver and pool name."""
         by_pool: dict[PoolKey, tuple[Pool, dict[str, tuple[IndexedSlice, int]]]] = {}
-        for spot in spots:
-            _, pieces = by_pool.setdefault(spot.pool.key, (spot.pool, {}))
-            _, mask = pieces.get(spot.piece.name, (spot.piece, 0))
-            pieces[spot.piece.name] = (spot.piece, mask | spot.devices)
+        for device_group in device_groups:
+            _, slices = by_pool.setdefault(device_group.pool.key, (device_group.pool, {}))
+            _, mask = slices.get(device_group.indexed_slice.name, (device_group.indexed_slice, 0))
+            slices[device_group.indexed_slice.name] = (device_group.indexed_slice, mask | device_group.devices)
         return tuple(self._lay_pool(*by_pool[key]) for key in sorted(by_pool))
 
-    def _lay_pool(self, pool: Pool, pieces: dict[str, tuple[IndexedSlice, int]]) -> PoolOnNode:
-        visible = [pieces[name] for name in sorted(pieces) if pieces[name][1]]
-        content = (pool.key, tuple((piece.name, mask) for piece, mask in visible))
+    def _lay_pool(self, pool: Pool, slices: dict[str, tuple[IndexedSlice, int]]) -> PoolOnNode:
+        visible = [slices[name] for name in sorted(slices) if slices[name][1]]
+        content = (pool.key, tuple((indexed_slice.name, mask) for indexed_slice, mask in visible))
         found = self._pools.get(content)
         if found is None:
-            sights, offset = [], 0
-            for piece, mask in visible:
-                sights.append(SliceOnNode(piece=piece, visible=mask, offset=offset))
-                offset += len(piece.devices)
-            found = self._pools[content] = PoolOnNode(pool.key, SeenTemplatePool(pool), tuple(sights), pool.features)
+            slice_views, offset = [], 0
+            for indexed_slice, mask in visible:
+                slice_views.append(SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset))
+                offset += len(indexed_slice.devices)
+            found = self._pools[content] = PoolOnNode(
+                pool.key, SeenTemplatePool(pool), tuple(slice_views), pool.features
+            )
         return found
 
-    def _counts_beside(self, piece: IndexedSlice, stand_in: str) -> bool:
+    def _counts_beside(self, indexed_slice: IndexedSlice, stand_in: str) -> bool:
         """Whether the slice counts where templates stand for what a node of that name publishes."""
-        return self.counts(piece) and not (stand_in and piece.content.spec.node_name == stand_in)
+        return self.counts(indexed_slice) and not (stand_in and indexed_slice.content.spec.node_name == stand_in)
 
     def _counting(self, view: PoolOnNode, stand_in: str) -> PoolOnNode:
         found = self._on_node.get((view, stand_in))
@@ -113,44 +115,44 @@ class Published:
             pool = self._index.find(view.key)
             if pool is None:
                 return view
-            pieces = {
-                sight.piece.name: (sight.piece, sight.visible)
-                for sight in view.sights
-                if self._counts_beside(sight.piece, stand_in)
+            slices = {
+                slice_view.indexed_slice.name: (slice_view.indexed_slice, slice_view.visible)
+                for slice_view in view.slice_views
+                if self._counts_beside(slice_view.indexed_slice, stand_in)
             }
-            found = self._on_node[view, stand_in] = self._lay_pool(pool, pieces)
+            found = self._on_node[view, stand_in] = self._lay_pool(pool, slices)
         return found
 
-    def _spots_of(self, pool: Pool) -> Iterator[ReachableDevices]:
-        current = pool.current.pieces
+    def _device_groups_of(self, pool: Pool) -> Iterator[ReachableDevices]:
+        current = pool.current.slices
         # A slice of an older generation shows where a pool is that is not usable yet.
-        for piece in pool.pieces() if pool.problem is not None else current.values():
-            if self.counts(piece):
-                is_current = current.get(piece.name) is piece
-                for placement, mask in _placed(piece).items():
+        for indexed_slice in pool.slices() if pool.problem is not None else current.values():
+            if self.counts(indexed_slice):
+                is_current = current.get(indexed_slice.name) is indexed_slice
+                for placement, mask in _placed(indexed_slice).items():
                     term = _term_of(placement)
                     devices = mask if is_current else 0
                     if term is not None and (devices or pool.problem is not None):
-                        yield ReachableDevices(pool=pool, piece=piece, devices=devices, term=term)
+                        yield ReachableDevices(pool=pool, indexed_slice=indexed_slice, devices=devices, term=term)
 
 
-def narrowed(spots: Iterable[ReachableDevices], requirements: Requirements) -> tuple[ReachableDevices, ...]:
+def narrowed(device_groups: Iterable[ReachableDevices], requirements: Requirements) -> tuple[ReachableDevices, ...]:
     """Return the spots that nodes with these requirements could reach."""
     verdicts: dict[Term, bool] = {}
     kept = []
-    for spot in spots:
-        is_near = verdicts.get(spot.term)
+    for device_group in device_groups:
+        is_near = verdicts.get(device_group.term)
         if is_near is None:
-            is_near = verdicts[spot.term] = requirements.conflict(spot.term) is None
+            is_near = verdicts[device_group.term] = requirements.conflict(device_group.term) is None
         if is_near:
-            kept.append(spot)
+            kept.append(device_group)
     return tuple(kept)
 
 
-def _placed(piece: IndexedSlice) -> dict[DevicePlacement, int]:
-    placements = piece.placements
+def _placed(indexed_slice: IndexedSlice) -> dict[DevicePlacement, int]:
+    placements = indexed_slice.placements
     if isinstance(placements, DevicePlacement):
-        return {placements: piece.everything}
+        return {placements: indexed_slice.everything}
     found: dict[DevicePlacement, int] = {}
     for number, placement in enumerate(placements):
         found[placement] = found.get(placement, 0) | 1 << number

@@ -40,7 +40,7 @@ def topologies(base: Requirements, terms: Sequence[Term], decided: Iterable[Requ
     found: dict[int, list[Requirements]] = {}
     for box in boxes:
         found.setdefault(_holding(box, terms), []).append(box)
-    every = [ReachBox(box=box, holding=holding) for holding, alike in found.items() for box in alike]
+    every = [ReachBox(box=box, holding=holding) for holding, equivalent in found.items() for box in equivalent]
     return tuple(sorted(every, key=lambda one: (-one.holding.bit_count(), _order(one.box))))
 
 

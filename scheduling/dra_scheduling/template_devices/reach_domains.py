@@ -18,11 +18,11 @@ class Reached(msgspec.Struct, frozen=True, kw_only=True):
     """The published devices that a NodeClaim with these requirements could reach from somewhere."""
 
     requirements: Requirements
-    spots: tuple[ReachableDevices, ...]
+    device_groups: tuple[ReachableDevices, ...]
 
     def within(self, requirements: Requirements) -> "Reached":
         """Return what is left under narrower requirements."""
-        return Reached(requirements=requirements, spots=narrowed(self.spots, requirements))
+        return Reached(requirements=requirements, device_groups=narrowed(self.device_groups, requirements))
 
     def covers(self, requirements: Requirements) -> bool:
         """Whether nothing beyond this is reached with such requirements."""
@@ -43,45 +43,45 @@ class ReachDomains(msgspec.Struct, frozen=True, kw_only=True):
     With `is_independent` more devices can only help, so that a place from which less is reached may be passed over.
     """
 
-    stages: tuple[ReachDomain, ...]
+    domains: tuple[ReachDomain, ...]
     is_independent: bool = True
 
 
-def stages_of_node(candidate: DeviceHost, published: Published) -> ReachDomains:
+def domains_of_node(candidate: DeviceHost, published: Published) -> ReachDomains:
     """Return the one place of a node that exists."""
     pools: tuple[PoolOnNode, ...] = ()
     if candidate.node is not None:
         pools = published.on_node(candidate.node, candidate.types[0].devices.drivers)
-    return ReachDomains(stages=(ReachDomain(place=Place(box=candidate.requirements), pools=pools),))
+    return ReachDomains(domains=(ReachDomain(place=Place(box=candidate.requirements), pools=pools),))
 
 
-def stages_of(reached: Reached, query: ClaimQuery, published: Published) -> ReachDomains:
+def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> ReachDomains:
     """Return the places of a NodeClaim. Raises `TooManyTopologiesError`."""
-    pools = published.lay(reached.spots)
+    pools = published.lay(reached.device_groups)
     wanted = _terms(pools, query.wishes)
     deciding = _deciding(pools, query)
     decided = {requirement for requirements in deciding.values() for requirement in requirements}
     keys = {wish: frozenset(one.key for one in requirements) for wish, requirements in deciding.items()}
-    stages = tuple(
+    domains = tuple(
         ReachDomain(
             place=Place(box=topology.box, deciding=keys),
-            pools=published.lay(_visible(reached.spots, topology)),
+            pools=published.lay(_visible(reached.device_groups, topology)),
             holding=topology.holding,
         )
         for topology in topologies(reached.requirements, wanted, decided)
     )
-    return ReachDomains(stages=stages, is_independent=not deciding)
+    return ReachDomains(domains=domains, is_independent=not deciding)
 
 
-def _visible(spots: Iterable[ReachableDevices], topology: ReachBox) -> Iterator[ReachableDevices]:
+def _visible(device_groups: Iterable[ReachableDevices], topology: ReachBox) -> Iterator[ReachableDevices]:
     """Yield the spots that are reached from everywhere in the box."""
     verdicts: dict[Term, bool] = {}
-    for spot in spots:
-        is_seen = verdicts.get(spot.term)
+    for device_group in device_groups:
+        is_seen = verdicts.get(device_group.term)
         if is_seen is None:
-            is_seen = verdicts[spot.term] = topology.box.is_within(spot.term)
+            is_seen = verdicts[device_group.term] = topology.box.is_within(device_group.term)
         if is_seen:
-            yield spot
+            yield device_group
 
 
 def _terms(pools: Sequence[PoolOnNode], wishes: Iterable[DeviceCriteria]) -> list[Term]:

@@ -18,8 +18,8 @@ network-attached disk that only zone b reaches.
    known; the InstanceType may say that some share it (`AttributeBindings`), and only those match. Two GPUs of `large`
    are left: if they are bound to the NIC, the pod is served, else it is denied, and asks the next candidate.
 
-Types with the same devices are searched once (`Kin` in the inventory), and places that reach the same published devices
-together (`ReachDomains`), so that hundreds of types cost a handful of searches.
+Types with the same devices are searched once (`MachineClass` in the inventory), and places that reach the same
+published devices together (`ReachDomains`), so that hundreds of types cost a handful of searches.
 """
 
 from collections.abc import Collection, Iterable, Mapping
@@ -43,7 +43,7 @@ from dra_scheduling.template_devices.placement_trials import PlacementTrial, Sea
 from dra_scheduling.template_devices.planned_claims import PodClaims, Question
 from dra_scheduling.template_devices.published_devices import Published
 from dra_scheduling.template_devices.reach_boxes import TooManyReachBoxesError
-from dra_scheduling.template_devices.reach_domains import ReachDomains, Reached, stages_of, stages_of_node
+from dra_scheduling.template_devices.reach_domains import ReachDomains, Reached, domains_of, domains_of_node
 from dra_scheduling.template_devices.replanned_claims import NOTHING_GOES, Replanning
 from dra_scheduling.template_devices.template_outcomes import (
     Allotment,
@@ -194,12 +194,12 @@ class TemplateAllocator:
     ) -> CandidateAnswer:
         reached = None if candidate.node is not None else self._reach(candidate, settled)
         try:
-            stages = self._stages(candidate, reached, question)
+            domains = self._domains(candidate, reached, question)
         except TooManyReachBoxesError:
             names = tuple(sorted(settled.types))
             return UnfinishedSearch(refusal=gave_up(question, 0, names), types=names, steps=0)
-        panel = self._panel(candidate, settled, question)
-        found = list(rounds(panel, stages, budget))
+        context = self._context(candidate, settled, question)
+        found = list(rounds(context, domains, budget))
         best = best_of(found)
         steps = sum(one.steps for one in found)
         if best.served:
@@ -208,21 +208,21 @@ class TemplateAllocator:
         if unfinished:
             return UnfinishedSearch(refusal=gave_up(question, steps, unfinished), types=unfinished, steps=steps)
         pruned = (*best.pruned, *_lost(candidate, settled))
-        return Denied(refusal=denied(pruned, question, best.stage.pools), pruned=pruned, steps=steps)
+        return Denied(refusal=denied(pruned, question, best.domain.pools), pruned=pruned, steps=steps)
 
     def _reach(self, candidate: DeviceHost, settled: Settled) -> Reached:
         known = self._reached.get(candidate.name)
         if known is not None and known.covers(settled.requirements):
             return known.within(settled.requirements)
-        spots = self._published.spots(settled.requirements)
-        return Reached(requirements=settled.requirements, spots=spots)
+        device_groups = self._published.device_groups(settled.requirements)
+        return Reached(requirements=settled.requirements, device_groups=device_groups)
 
-    def _stages(self, candidate: DeviceHost, reached: Reached | None, question: Question) -> ReachDomains:
+    def _domains(self, candidate: DeviceHost, reached: Reached | None, question: Question) -> ReachDomains:
         if reached is None:
-            return stages_of_node(candidate, self._published)
-        return stages_of(reached, question.query, self._published)
+            return domains_of_node(candidate, self._published)
+        return domains_of(reached, question.query, self._published)
 
-    def _panel(self, candidate: DeviceHost, settled: Settled, question: Question) -> SearchContext:
+    def _context(self, candidate: DeviceHost, settled: Settled, question: Question) -> SearchContext:
         seeds = {}
         if candidate.node is not None and candidate.types[0].devices.pools:
             seeds = template_seeds(candidate.node, candidate.types[0].devices, self._published, self._tracker)
@@ -230,7 +230,7 @@ class TemplateAllocator:
         return SearchContext(
             types=tuple(types),
             question=question,
-            shelves=DeviceViews(candidate, self._published, self._tracker, self._bindings, seeds),
+            views=DeviceViews(candidate, self._published, self._tracker, self._bindings, seeds),
             requirements=candidate.requirements,
         )
 

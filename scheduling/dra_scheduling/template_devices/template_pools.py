@@ -41,7 +41,7 @@ class TemplateDevices:
             by_pool.setdefault(PoolKey(template.spec.driver, template.spec.pool.name), []).append(template)
         self.pools = tuple(_pool(key, by_pool[key], features, rules) for key in sorted(by_pool))
         self.drivers = frozenset(pool.key.driver for pool in self.pools)
-        self.fresh: dict[PoolOnNode, FreeDevices] = {pool: pool.stock_with(None) for pool in self.pools}
+        self.fresh: dict[PoolOnNode, FreeDevices] = {pool: pool.free_devices_with(None) for pool in self.pools}
 
     def tainted(self, rules: tuple[DeviceTaintRule, ...]) -> "TemplateDevices":
         """Return the same devices with the taints of these rules."""
@@ -65,10 +65,12 @@ def _pool(
             all_nodes=True,
             per_device_node_selection=False,
         )
-        piece = IndexedSlice(ResourceSlice(metadata=ObjectMeta(name=f"{number:06}"), spec=spec), features, rules)
-        pool.add(piece)
+        indexed_slice = IndexedSlice(
+            ResourceSlice(metadata=ObjectMeta(name=f"{number:06}"), spec=spec), features, rules
+        )
+        pool.add(indexed_slice)
     view = pool.current.view(pool, ANYWHERE)
-    return PoolOnNode(key, SeenTemplatePool(pool), view.sights, features)
+    return PoolOnNode(key, SeenTemplatePool(pool), view.slice_views, features)
 
 
 def _order(template: ResourceSlice) -> tuple[str, tuple[str, ...]]:

@@ -6,7 +6,7 @@ from dra_scheduling.allocation.allocation_outcomes import Impossible
 from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET, claims_of
 from dra_scheduling.allocation.claim_validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, told_once
+from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.template_devices.planned_claims import Question
 from dra_scheduling.template_devices.template_claim_validation import ALL_PRUNED, TOO_MANY, in_words
@@ -26,7 +26,9 @@ def denied(pruned: Sequence[Pruned], question: Question, published: Sequence[Poo
     if len(refusals) == 1:
         return first
     folded = fold(refusals)
-    shown = told_once("; ".join(f"on {one.nodes}: {one.message}" for one in folded[:SHOWN_REASONS]), folded)
+    shown = without_repeated_hints(
+        "; ".join(f"on {one.nodes}: {one.message}" for one in folded[:SHOWN_REASONS]), folded
+    )
     wake = ClusterEvent.NOTHING
     for refusal in refusals:
         wake |= refusal.wake
@@ -61,6 +63,6 @@ def nothing_left() -> Refusal:
 
 def _is_published_too_much(question: Question, published: Sequence[PoolOnNode]) -> bool:
     """Whether a claim takes more than an allocation holds even without template devices."""
-    board = TemplateSearchSpace([(pool, pool.stock_with(None)) for pool in published], (), {})
+    board = TemplateSearchSpace([(pool, pool.free_devices_with(None)) for pool in published], (), {})
     answer = choose(question.query, board, 1)
     return isinstance(answer, Impossible) and answer.refusal.reason == TOO_MANY_DEVICES

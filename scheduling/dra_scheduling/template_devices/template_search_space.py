@@ -10,7 +10,7 @@ from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import DeviceID
 
-Stocked = tuple[PoolOnNode, FreeDevices]
+PoolAvailability = tuple[PoolOnNode, FreeDevices]
 Components = dict[str, tuple[frozenset[DeviceID], ...]]
 """Template devices that will share an attribute, by attribute."""
 
@@ -20,7 +20,9 @@ class TemplateSearchSpace(SearchSpace):
 
     __slots__ = ("_bound", "first_template")
 
-    def __init__(self, published: Sequence[Stocked], templates: Sequence[Stocked], bound: Components) -> None:
+    def __init__(
+        self, published: Sequence[PoolAvailability], templates: Sequence[PoolAvailability], bound: Components
+    ) -> None:
         super().__init__((), Ledger())
         self._put(published)
         self.first_template = self.pools[-1][0] + self.pools[-1][1].width if self.pools else 0
@@ -44,15 +46,15 @@ class TemplateSearchSpace(SearchSpace):
                     groups.append(tuple(mask & ~known if place == column else 0 for place in range(len(sources))))
         return groups
 
-    def looks(self, face_of: Callable[[PoolOnNode, FreeDevices], Hashable]) -> Hashable:
+    def looks(self, content_of: Callable[[PoolOnNode, FreeDevices], Hashable]) -> Hashable:
         """Return all that an answer depends on; boards with equal looks give the same one."""
-        faces = tuple(face_of(pool, stock) for _, pool, stock in self.pools)
+        contents = tuple(content_of(pool, free_devices) for _, pool, free_devices in self.pools)
         bound = tuple(sorted(self._bound.items()))
-        return faces, tuple(self.broken), self.first_template, bound
+        return contents, tuple(self.broken), self.first_template, bound
 
-    def _put(self, stocked: Sequence[Stocked]) -> None:
-        stocks = dict(stocked)
-        self.lay_out(tuple(stocks), lambda pool: stocks[pool])
+    def _put(self, stocked: Sequence[PoolAvailability]) -> None:
+        free_by_pool = dict(stocked)
+        self.lay_out(tuple(free_by_pool), lambda pool: free_by_pool[pool])
 
     def _masks(self, components: Iterable[frozenset[DeviceID]], count: int) -> tuple[int, ...]:
         numbers = {

@@ -76,7 +76,7 @@ class _Checks:
             self._index.apply(device_class)
         slices = world.of(ResourceSlice)
         self._supply = Supply(world, features)
-        promised = (piece for _, one in sorted(self._supply.expanded.items()) for piece in one.slices)
+        promised = (resource_slice for _, one in sorted(self._supply.expanded.items()) for resource_slice in one.slices)
         self._given = Input(self._index.classes, OfferedDevices((*slices, *promised), features))
         self._fitting = Fitting(world, self._index, features, self._supply)
         self._of_pools = pool_remarks(slices, features)

@@ -9,7 +9,7 @@ from dra_scheduling.allocation.claim_requests import parse_claim
 from dra_scheduling.allocation.claim_validation import INVALID_CLAIM, Called
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line, told_once
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line, without_repeated_hints
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -21,7 +21,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.provisioning.merge_refusals import NODE_POOL, RefusalSource, told
+from dra_scheduling.provisioning.merge_refusals import NODE_POOL, RefusalSource, merge
 from dra_scheduling.provisioning.pending_pod import special_of
 from dra_scheduling.template_devices import Denied, DeviceHost, PodClaims, Published, SearchBudget, TemplateAllocator
 from dra_scheduling.wire import write_value
@@ -81,11 +81,11 @@ class Fitting:
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why the extended resources of a pod could not be served even on an empty cluster."""
-        shape = PodClass(pod, ResolvedClaims(), ())
+        pod_class = PodClass(pod, ResolvedClaims(), ())
         places = self._places or [NodePlace(name=name, labels={}) for name in self._nodes]
         against = _against(
-            (self._by_node(shape, place) for place in places),
-            ((one.pool, self._by_types(shape, one)) for one in self._offers()),
+            (self._by_node(pod_class, place) for place in places),
+            ((one.pool, self._by_types(pod_class, one)) for one in self._offers()),
         )
         if against:
             yield warning(CONTAINERS, f"is never served by the devices of the input, all of them free: {against}")
@@ -98,31 +98,31 @@ class Fitting:
         answer = survey(query, place, self._pools, self._ledger)
         return answer.refusal if isinstance(answer, Impossible) else None
 
-    def _by_node(self, shape: PodClass, place: NodePlace) -> Refusal | None:
+    def _by_node(self, pod_class: PodClass, place: NodePlace) -> Refusal | None:
         """Return why the node does not serve the extended resources, by itself or by devices."""
         room = self._nodes.get(place.name, {})
-        need = shape.need_on(frozenset(name for name in shape.extended if room.get(name, 0) > 0), self._index)
+        need = pod_class.need_on(frozenset(name for name in pod_class.extended if room.get(name, 0) > 0), self._index)
         if isinstance(need, Refusal):
             return need
-        for name in sorted(shape.extended):
+        for name in sorted(pod_class.extended):
             if need.node.get(name) > room.get(name, 0):
                 return insufficient(name, need.node.get(name), room.get(name, 0), ClusterEvent.NODE)
         # Without any slice nobody knows what drivers publish.
         return self._by_devices(need.query, place) if need.query is not None and self._places else None
 
-    def _by_types(self, shape: PodClass, types: Types) -> Refusal | None:
+    def _by_types(self, pod_class: PodClass, types: Types) -> Refusal | None:
         """Return why no type of a NodePool serves the extended resources, by itself or by devices."""
         table, refusals = types.table, []
-        for kind, members in table.by_offer(shape.extended):
-            need = shape.need_on(kind, self._index)
-            refusal = need if isinstance(need, Refusal) else self._by_kind(shape, need, types, members)
+        for kind, members in table.by_offer(pod_class.extended):
+            need = pod_class.need_on(kind, self._index)
+            refusal = need if isinstance(need, Refusal) else self._by_kind(pod_class, need, types, members)
             if refusal is None:
                 return None
             refusals.append(refusal)
         return max(refusals, key=lambda refusal: refusal.reason not in OF_ROOM)
 
-    def _by_kind(self, shape: PodClass, need: ExtendedNeed, types: Types, members: int) -> Refusal | None:
-        for name in sorted(shape.extended):
+    def _by_kind(self, pod_class: PodClass, need: ExtendedNeed, types: Types, members: int) -> Refusal | None:
+        for name in sorted(pod_class.extended):
             wanted = need.node.get(name)
             fitting = members & types.table.most_room.fitting({name: wanted})
             if not fitting:
@@ -130,7 +130,7 @@ class Fitting:
             members = fitting
         if need.query is None or need.special is None:
             return None
-        special = special_of(shape.pod, need.special)
+        special = special_of(pod_class.pod, need.special)
         return self._by_candidate(special, need.query.claims[-1].title, types, members)
 
     def _by_candidate(self, claim: ResourceClaim, name: Called, types: Types, members: int) -> Refusal | None:
@@ -157,9 +157,9 @@ def _against(of_nodes: Iterable[Refusal | None], of_types: Iterable[tuple[str, R
         if refusal is None:
             return ""
         said.append((RefusalSource(NODE_POOL, pool) if pool else RefusalSource("instance types"), refusal))
-    nodes, types = fold(refusals), [one for refusal in told(said) for one in fold([refusal])]
+    nodes, types = fold(refusals), [one for refusal in merge(said) for one in fold([refusal])]
     texts = [one_line(nodes, len(refusals))] if refusals else []
-    return told_once("; ".join((*texts, *(one.message for one in types))), (*nodes, *types))
+    return without_repeated_hints("; ".join((*texts, *(one.message for one in types))), (*nodes, *types))
 
 
 def _places(nodes: tuple[Node, ...], slices: tuple[ResourceSlice, ...]) -> Iterator[NodePlace]:

@@ -48,15 +48,21 @@ class OfferedDevices:
     Answers are kept: many claims of a cluster ask for the same.
     """
 
-    __slots__ = ("_failures", "_narrowed", "_pieces", "everything")
+    __slots__ = ("_failures", "_narrowed", "_slices", "everything")
 
     def __init__(self, slices: Iterable[ResourceSlice], features: Features = DEFAULT_FEATURES) -> None:
-        pieces = [IndexedSlice(value, features) for value in slices]
+        indexed = [IndexedSlice(value, features) for value in slices]
         newest: dict[PoolKey, int] = {}
-        for piece in pieces:
-            newest[piece.key] = max(newest.get(piece.key, 0), piece.content.spec.pool.generation)
-        self._pieces = tuple(piece for piece in pieces if piece.content.spec.pool.generation == newest[piece.key])
-        self.everything = Choice.of(piece.everything for piece in self._pieces)
+        for indexed_slice in indexed:
+            newest[indexed_slice.key] = max(
+                newest.get(indexed_slice.key, 0), indexed_slice.content.spec.pool.generation
+            )
+        self._slices = tuple(
+            indexed_slice
+            for indexed_slice in indexed
+            if indexed_slice.content.spec.pool.generation == newest[indexed_slice.key]
+        )
+        self.everything = Choice.of(indexed_slice.everything for indexed_slice in self._slices)
         self._narrowed: dict[tuple[Choice, Program], Choice] = {}
         self._failures: dict[tuple[Choice, Program], Failures] = {}
 
@@ -64,8 +70,8 @@ class OfferedDevices:
         """Return the devices that the program selects among these."""
         found = self._narrowed.get((choice, program))
         if found is None:
-            pairs = zip(self._pieces, choice.masks, strict=True)
-            found = Choice.of(piece.judge(program, mask)[0] for piece, mask in pairs)
+            pairs = zip(self._slices, choice.masks, strict=True)
+            found = Choice.of(indexed_slice.evaluate(program, mask)[0] for indexed_slice, mask in pairs)
             self._narrowed[choice, program] = found
         return found
 
@@ -78,9 +84,9 @@ class OfferedDevices:
         return found
 
     def _failing(self, choice: Choice, program: Program) -> Iterator[str]:
-        for piece, mask in zip(self._pieces, choice.masks, strict=True):
-            for number in members(piece.judge(program, mask)[1]):
-                yield piece.error_text(program, number)
+        for indexed_slice, mask in zip(self._slices, choice.masks, strict=True):
+            for number in members(indexed_slice.evaluate(program, mask)[1]):
+                yield indexed_slice.error_text(program, number)
 
 
 def programs_of(selectors: Sequence[DeviceSelector]) -> tuple[Program, ...] | None:

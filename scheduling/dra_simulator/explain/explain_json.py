@@ -1,6 +1,6 @@
 """A story as the JSON object that scripts read; `docs/simulator.md` describes it."""
 
-from dra_simulator.explain.explain_pod import NearestMiss, Story
+from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import HeldDevice
 from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_simulator.explain.request_cells import request_in_plain_values
@@ -8,17 +8,17 @@ from dra_simulator.launch.host_json import supply_in_plain_values
 from dra_simulator.result import reasons_in_plain_values
 
 
-def story_in_plain_values(story: Story) -> dict[str, object]:
-    """Return the story as JSON has it."""
-    miss = story.nearest_miss
+def explanation_as_json(explanation: Explanation) -> dict[str, object]:
+    """Return the explanation as JSON has it."""
+    miss = explanation.nearest_miss
     return {
-        "pod": str(story.pod.key),
-        "outcome": story.outcome,
-        "devices": [_held(one) for one in story.devices],
-        "reasons": reasons_in_plain_values(story.reasons),
-        "nodes": [_group(group) for group in story.nodes],
+        "pod": str(explanation.pod.key),
+        "outcome": explanation.outcome,
+        "devices": [_held(one) for one in explanation.devices],
+        "reasons": reasons_in_plain_values(explanation.reasons),
+        "nodes": [_group(group) for group in explanation.nodes],
         "nearestMiss": None if miss is None else _miss(miss),
-        "supply": None if story.supply is None else supply_in_plain_values(story.supply),
+        "supply": None if explanation.supply is None else supply_in_plain_values(explanation.supply),
     }
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from dra_scheduling.basics.reasons import FoldedReason
 from dra_scheduling.basics.resources import amount_text
-from dra_simulator.explain.explain_pod import NearestMiss, Story
+from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import held_table
 from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
@@ -15,16 +15,16 @@ MOST_SHOWN = 20
 """So many kinds of nodes fit on a screen; the others are in the JSON."""
 
 
-def story_blocks(story: Story) -> list[Block]:
+def explanation_blocks(explanation: Explanation) -> list[Block]:
     """Return what stands against the pod as such, what the nodes say, and what each request finds there."""
-    title = f"Pod {story.pod.key}: {story.outcome}"
-    if story.reasons:
-        return [title, "\n".join(reason.message for reason in story.reasons)]
-    shown = story.nodes[:MOST_SHOWN]
+    title = f"Pod {explanation.pod.key}: {explanation.outcome}"
+    if explanation.reasons:
+        return [title, "\n".join(reason.message for reason in explanation.reasons)]
+    shown = explanation.nodes[:MOST_SHOWN]
     said = tuple((_called(group), _text(group.reasons) or "takes the pod") for group in shown)
     blocks: list[Block] = [
         title,
-        held_table(story.devices),
+        held_table(explanation.devices),
         Table(headers=("NODES", "REASON"), rows=said),
         Table(
             headers=("NODES", "EXTENDED RESOURCE", "WANTED", "SERVED BY", "FREE"),
@@ -35,13 +35,13 @@ def story_blocks(story: Story) -> list[Block]:
             rows=tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests),
         ),
     ]
-    hidden = story.nodes[MOST_SHOWN:]
+    hidden = explanation.nodes[MOST_SHOWN:]
     if hidden:
         nodes = sum(len(group.names) for group in hidden)
         blocks.append(f"{nodes} more nodes in {len(hidden)} groups not shown (use -o json)")
-    if story.nearest_miss is not None:
-        blocks.append("\n".join(_miss_lines(story.nearest_miss)))
-    return blocks if story.supply is None else [*blocks, *supply_blocks(story.supply)]
+    if explanation.nearest_miss is not None:
+        blocks.append("\n".join(_miss_lines(explanation.nearest_miss)))
+    return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
 
 
 def _called(group: NodeGroup) -> str:

@@ -62,7 +62,7 @@ class NodeView(msgspec.Struct, frozen=True, kw_only=True):
         return self.obstacles if self.shortage is None else (*self.obstacles, self.shortage)
 
     @property
-    def look(self) -> Hashable:
+    def signature(self) -> Hashable:
         """What makes two nodes look the same: figures about room, which differ everywhere, are left out."""
         return (
             tuple((refusal.reason, refusal.message) for refusal in self.refusals),
@@ -99,12 +99,12 @@ class NodeGroup(msgspec.Struct, frozen=True, kw_only=True):
         return tuple(msgspec.structs.replace(reason, nodes=len(self.names)) for reason in fold(self.view.refusals))
 
 
-def view_of(cluster: Cluster, shape: PodClass, state: NodeState, budget: SearchBudget) -> NodeView:
+def view_of(cluster: Cluster, pod_class: PodClass, state: NodeState, budget: SearchBudget) -> NodeView:
     """Return what the node says; `budget` is what is left of the steps for the whole pod."""
     node = state.node
-    found = list(refusals(shape.checks, state))
-    need = shape.need_on(state.offered, cluster.classes)
-    served = tuple(_served(cluster, shape, state))
+    found = list(refusals(pod_class.checks, state))
+    need = pod_class.need_on(state.offered, cluster.classes)
+    served = tuple(_served(cluster, pod_class, state))
     if isinstance(need, Refusal):
         return NodeView(node=node.name, obstacles=(*found, need), served=served)
     obstacles = (*found, *room_refusals(need.node, state.free, state.allocatable))
@@ -112,7 +112,7 @@ def view_of(cluster: Cluster, shape: PodClass, state: NodeState, budget: SearchB
     if not obstacles and shortage is None:
         # What is left is the room that the devices themselves take.
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-        verdict = Evaluator(shape, cluster.nodes, devices, budget).ask(state)
+        verdict = Evaluator(pod_class, cluster.nodes, devices, budget).evaluate_node(state)
         shortage = None if isinstance(verdict, Fit) else verdict.refusal
     requests: tuple[RequestCount, ...] = ()
     if need.query is not None:
@@ -126,14 +126,14 @@ def view_of(cluster: Cluster, shape: PodClass, state: NodeState, budget: SearchB
 
 def folded(views: Iterable[NodeView]) -> tuple[NodeGroup, ...]:
     """Return the views with those that look the same as one, the nearest first."""
-    alike: dict[Hashable, list[NodeView]] = {}
+    equivalent: dict[Hashable, list[NodeView]] = {}
     for view in views:
-        alike.setdefault(view.look, []).append(view)
+        equivalent.setdefault(view.signature, []).append(view)
     groups = [
         NodeGroup(
             names=tuple(sorted(view.node for view in same)), view=min(same, key=lambda view: (view.distance, view.node))
         )
-        for same in alike.values()
+        for same in equivalent.values()
     ]
     return tuple(sorted(groups, key=lambda group: (group.view.distance, group.view.node)))
 
@@ -148,9 +148,9 @@ def _shortage(
     return (None if isinstance(answer, Chosen) else answer.refusal), answer.steps
 
 
-def _served(cluster: Cluster, shape: PodClass, state: NodeState) -> Iterator[Served]:
-    for name in sorted(shape.extended):
-        wanted, item = shape.requests.get(name), cluster.classes.serving(name)
+def _served(cluster: Cluster, pod_class: PodClass, state: NodeState) -> Iterator[Served]:
+    for name in sorted(pod_class.extended):
+        wanted, item = pod_class.requests.get(name), cluster.classes.serving(name)
         if name in state.offered:
             yield Served(resource=name, wanted=wanted, server=ResourceServer.NODE, free=state.free[name])
         elif item is not None:

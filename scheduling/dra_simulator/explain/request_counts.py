@@ -112,10 +112,10 @@ def _count(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> RequestCount
 
 
 def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
-    masks = [(sight, sight.visible) for _, pool, _ in board.pools for sight in pool.sights]
+    masks = [(slice_view, slice_view.visible) for _, pool, _ in board.pools for slice_view in pool.slice_views]
     for program in ask.alternative.wish.selection.programs:
-        judged = [(sight, *sight.piece.judge(program, mask)) for sight, mask in masks]
-        masks = [(sight, chosen) for sight, chosen, _ in judged]
+        judged = [(slice_view, *slice_view.indexed_slice.evaluate(program, mask)) for slice_view, mask in masks]
+        masks = [(slice_view, chosen) for slice_view, chosen, _ in judged]
         yield Sieve(
             expression=program.source,
             left=sum(chosen.bit_count() for _, chosen, _ in judged),
@@ -126,12 +126,12 @@ def _sieves(ask: FlatRequest, board: SearchSpace) -> Iterator[Sieve]:
 def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
     """Count the usable devices that the request cannot have now, by what keeps them."""
     wish, kept = ask.alternative.wish, Counter[str]()
-    for _, pool, stock in board.pools:
-        kept += _kept_in(pool, stock, ledger, pool.verdict(wish).usable & ~pool.available(wish, stock))
+    for _, pool, free_devices in board.pools:
+        kept += _kept_in(pool, free_devices, ledger, pool.verdict(wish).usable & ~pool.available(wish, free_devices))
     return kept
 
 
-def _kept_in(pool: PoolOnNode, stock: FreeDevices, ledger: Ledger, mask: int) -> Counter[str]:
+def _kept_in(pool: PoolOnNode, free_devices: FreeDevices, ledger: Ledger, mask: int) -> Counter[str]:
     kept = Counter[str]()
     taken = ledger.taken(pool.key)
     for number in members(mask):
@@ -139,5 +139,5 @@ def _kept_in(pool: PoolOnNode, stock: FreeDevices, ledger: Ledger, mask: int) ->
         if taken is not None and (name in taken.dedicated or (name in taken.shared and not is_shareable)):
             kept[TAKEN] += 1
         else:
-            kept[NO_ROOM if stock.free >> number & 1 else NO_COUNTERS] += 1
+            kept[NO_ROOM if free_devices.free >> number & 1 else NO_COUNTERS] += 1
     return kept

@@ -57,13 +57,13 @@ Change = Callable[[ChangeTrial], Iterator[str]]
 """Yields the changes of one kind that help, the smallest first."""
 
 
-def single_changes(cluster: Cluster, shape: PodClass, view: NodeView) -> tuple[str, ...]:
+def single_changes(cluster: Cluster, pod_class: PodClass, view: NodeView) -> tuple[str, ...]:
     """Return one change of each kind, as half a sentence, that alone would make the node take the pod."""
     if view.shortage is None:
         remedies = [remedy for refusal in view.obstacles if (remedy := _remedy(refusal))]
         return tuple(remedies) if len(view.obstacles) == 1 else ()
     state = cluster.nodes[view.node]
-    need = shape.need_on(state.offered, cluster.classes)
+    need = pod_class.need_on(state.offered, cluster.classes)
     if view.obstacles or isinstance(need, Refusal) or need.query is None:
         return ()
     trial = ChangeTrial(cluster, cluster.pools.on_node(state.place), need.query.claims)

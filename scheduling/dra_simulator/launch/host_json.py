@@ -2,21 +2,21 @@
 
 from dra_scheduling.basics.reasons import FoldedReason, fold
 from dra_simulator.explain.request_cells import request_in_plain_values
-from dra_simulator.launch.host_views import SupplyStory, TypeGroup
+from dra_simulator.launch.host_views import ProvisioningExplanation, TypeGroup
 
 
-def supply_in_plain_values(story: SupplyStory) -> dict[str, object]:
-    """Return the story as JSON has it."""
-    miss = story.nearest_miss
+def supply_in_plain_values(explanation: ProvisioningExplanation) -> dict[str, object]:
+    """Return the explanation as JSON has it."""
+    miss = explanation.nearest_miss
     return {
         "nodeClaims": [
             {"name": host.name, "fits": host.refusal is None, "reasons": _reasons(fold([host.refusal]))}
             if host.refusal is not None
             else {"name": host.name, "fits": True, "reasons": []}
-            for host in story.hosts
+            for host in explanation.hosts
         ],
-        "instanceTypes": [group_in_plain_values(group) for group in story.groups],
-        "refusals": _reasons(fold(story.refusals)),
+        "instanceTypes": [group_in_plain_values(group) for group in explanation.groups],
+        "refusals": _reasons(fold(explanation.refusals)),
         "nearestMiss": None
         if miss is None
         else {

@@ -9,7 +9,7 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.launching import Instance, chosen
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
-from dra_simulator.launch.host_views import SupplyStory, TypeGroup
+from dra_simulator.launch.host_views import ProvisioningExplanation, TypeGroup
 from dra_simulator.launch.made_up_provider import Catalogue
 from dra_simulator.tables import Block, Table
 from kube_cel.quantity import NANO_PER_UNIT
@@ -35,13 +35,13 @@ def types_of(claim: NodeClaim) -> tuple[str, ...]:
     return next((one.values for one in claim.spec.requirements if one.key == INSTANCE_TYPE_LABEL), ())
 
 
-def supply_blocks(story: SupplyStory) -> list[Block]:
+def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
     """Return what NodeClaims on their way say, what every kind of instance type says, and which comes closest."""
-    own = [group for group in story.groups if not group.view.is_foreign]
+    own = [group for group in explanation.groups if not group.view.is_foreign]
     shown = own[:MOST_SHOWN]
     hosts = tuple(
         (host.name, "takes the pod" if host.refusal is None else reasons_text(fold([host.refusal])))
-        for host in story.hosts
+        for host in explanation.hosts
     )
     said = tuple(
         (
@@ -68,7 +68,7 @@ def supply_blocks(story: SupplyStory) -> list[Block]:
     if hidden:
         types = sum(len(group.names) for group in hidden)
         blocks.append(f"{types} more instance types in {len(hidden)} groups not shown (use -o json)")
-    lines = "\n".join(_ending_lines(story))
+    lines = "\n".join(_ending_lines(explanation))
     return [*blocks, lines] if lines else blocks
 
 
@@ -83,14 +83,16 @@ def price_text(price: float | None) -> str:
     return "-" if price is None else f"{price:g}"
 
 
-def _ending_lines(story: SupplyStory) -> Iterator[str]:
-    if story.refusals:
-        yield f"No new node: {reasons_text(fold(story.refusals))}"
-    foreign = {(group.view.node_pool, name) for group in story.groups if group.view.is_foreign for name in group.names}
+def _ending_lines(explanation: ProvisioningExplanation) -> Iterator[str]:
+    if explanation.refusals:
+        yield f"No new node: {reasons_text(fold(explanation.refusals))}"
+    foreign = {
+        (group.view.node_pool, name) for group in explanation.groups if group.view.is_foreign for name in group.names
+    }
     for pool in sorted({pool for pool, _ in foreign}):
         names = sorted(name for other, name in foreign if other == pool)
         yield f"NodePool {pool} does not take {shortened(names)}"
-    miss = story.nearest_miss
+    miss = explanation.nearest_miss
     if miss is not None:
         where = f"instance type {miss.view.name} in NodePool {miss.view.node_pool}"
         yield f"Nearest miss: {where}, {reasons_text(miss.reasons)}"

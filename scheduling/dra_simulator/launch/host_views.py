@@ -52,7 +52,7 @@ class TypeView(msgspec.Struct, frozen=True, kw_only=True):
     is_foreign: bool = False
 
     @property
-    def look(self) -> Hashable:
+    def signature(self) -> Hashable:
         """What makes two types look the same to the pod."""
         return self.node_pool, tuple((one.reason, one.message) for one in self.refusals), self.requests
 
@@ -98,7 +98,7 @@ class HostView(msgspec.Struct, frozen=True):
     refusal: Refusal | None
 
 
-class SupplyStory(msgspec.Struct, frozen=True, kw_only=True):
+class ProvisioningExplanation(msgspec.Struct, frozen=True, kw_only=True):
     """What nodes to be say to a pod. `refusals` is why a plan makes no node for it, empty where it makes one."""
 
     hosts: tuple[HostView, ...] = ()
@@ -111,7 +111,7 @@ class SupplyStory(msgspec.Struct, frozen=True, kw_only=True):
         return self.groups[0] if self.groups and not self.groups[0].fits else None
 
 
-def supply_story(cluster: Cluster, pod: Pod, now: str) -> SupplyStory | None:
+def explain_provisioning(cluster: Cluster, pod: Pod, now: str) -> ProvisioningExplanation | None:
     """Return what nodes to be say as the cluster is now; None for a pod that no node could help."""
     asked = ask(cluster, pod)
     if isinstance(asked, Refusal):
@@ -119,7 +119,9 @@ def supply_story(cluster: Cluster, pod: Pod, now: str) -> SupplyStory | None:
     with cluster.statement():
         surveyor = Surveyor(cluster, asked, now)
         views = tuple(view for template in cluster.inventory.templates() for view in surveyor.types_of(template))
-        return SupplyStory(hosts=tuple(surveyor.hosts()), groups=grouped(views), refusals=surveyor.verdict())
+        return ProvisioningExplanation(
+            hosts=tuple(surveyor.hosts()), groups=grouped(views), refusals=surveyor.verdict()
+        )
 
 
 class Surveyor:
@@ -145,14 +147,14 @@ class Surveyor:
         """Yield what each type of the NodePool's node class says, by name."""
         table = self._planner.left(template).table
         within = self._limits.within(template, table)
-        rests = self._planner.hosts.rests(self._cluster.inventory.table(template))
+        backoffs = self._planner.hosts.backoffs(self._cluster.inventory.table(template))
         for number, machine in enumerate(table.machines):
             bit = 1 << number
             of_pool = []
             if not bit & within:
                 of_pool.append(_refusal("LimitReached", "the limits of the NodePool leave no room for it"))
-            if resting := rests.among(bit, has_devices=self._asked.shape.has_devices):
-                of_pool.append(refusal_of(resting, "its nodes"))
+            if backed_off := backoffs.among(bit, has_devices=self._asked.pod_class.has_devices):
+                of_pool.append(refusal_of(backed_off, "its nodes"))
             yield self._view(template, table, bit, machine, of_pool)
         yield from self._left_out(template, {machine.name for machine in table.machines})
 
@@ -188,7 +190,7 @@ class Surveyor:
         found = [*of_pool, *self._of_rules(spec, within), *self._of_domains(spec, bit, within), *conflicts]
         if machine.price_within(within) is None:
             found.append(_refusal("NoOffering", "no offering of it is available"))
-        holding = table.holding_port(self._asked.shape.ports, within)
+        holding = table.holding_port(self._asked.pod_class.ports, within)
         found += [daemon_port_refusal(*taken) for taken, machines in holding.items() if machines & bit]
         requests: tuple[RequestCount, ...] = ()
         if isinstance(need, Refusal):
@@ -254,12 +256,12 @@ class Surveyor:
 
 def grouped(views: Iterable[TypeView]) -> tuple[TypeGroup, ...]:
     """Return the views with those that look the same as one, the nearest first."""
-    alike: dict[Hashable, list[TypeView]] = {}
+    equivalent: dict[Hashable, list[TypeView]] = {}
     for view in views:
-        alike.setdefault(view.look, []).append(view)
+        equivalent.setdefault(view.signature, []).append(view)
     groups = [
         TypeGroup(names=tuple(sorted(view.name for view in same)), view=min(same, key=_price))
-        for same in alike.values()
+        for same in equivalent.values()
     ]
     return tuple(sorted(groups, key=lambda group: (group.view.distance, _price(group.view), group.view.node_pool)))
 
@@ -269,8 +271,8 @@ def _price(view: TypeView) -> tuple[bool, float, str]:
 
 
 def _need(machine: Machine, asked: PendingPod, classes: ClassIndex) -> ExtendedNeed | Refusal:
-    offered = frozenset(name for name in asked.shape.extended if machine.allocatable.get(name, 0) > 0)
-    return asked.shape.need_on(offered, classes)
+    offered = frozenset(name for name in asked.pod_class.extended if machine.allocatable.get(name, 0) > 0)
+    return asked.pod_class.need_on(offered, classes)
 
 
 def _room(room: MachineRoom, bit: int, need: Resources) -> Iterator[Refusal]:

@@ -85,8 +85,8 @@ class Provider:
         self._catalogue = catalogue
         self._now = now
         self._slices = NodeSlices()
-        for piece in slices:
-            self._slices.apply(piece)
+        for resource_slice in slices:
+            self._slices.apply(resource_slice)
 
     def arrivals(self, claim: NodeClaim) -> tuple[Arrival, ...]:
         """Return what there is once the NodeClaim is an initialized node; nothing where no machine can be had."""
@@ -167,9 +167,9 @@ class Provider:
         late = {driver for driver in expanded.drivers if shut_by((driver,), node.name, known) is not None}
         seen = [one for driver in late for pool in known.pools(node.name, driver) for one in pool]
         generation = 1 + max((one.spec.pool.generation for one in seen), default=0)
-        for piece in expanded.slices_for_node(node.name, node_uid=node.metadata.uid, generation=generation):
-            if piece.spec.driver in late:
-                yield with_uid(piece)
+        for resource_slice in expanded.slices_for_node(node.name, node_uid=node.metadata.uid, generation=generation):
+            if resource_slice.spec.driver in late:
+                yield with_uid(resource_slice)
 
 
 def _with_room(claim: NodeClaim, expanded: Expanded) -> NodeClaim:

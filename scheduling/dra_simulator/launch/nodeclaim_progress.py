@@ -64,7 +64,7 @@ class NodeClaimSurroundings(msgspec.Struct, frozen=True):
     now: str
 
 
-def standing(claim: NodeClaim, expanded: Expanded | None, around: NodeClaimSurroundings) -> NodeClaimProgress:
+def nodeclaim_progress(claim: NodeClaim, expanded: Expanded | None, around: NodeClaimSurroundings) -> NodeClaimProgress:
     """Return where the NodeClaim stands; `expanded` is of the type that was launched, None where it is not known."""
     labels = claim.metadata.labels
     state = around.cluster.node_of(claim)
@@ -79,7 +79,7 @@ def standing(claim: NodeClaim, expanded: Expanded | None, around: NodeClaimSurro
         node=claim.status.node_name or (node.name if node is not None else ""),
         age=age_text(claim.metadata.creation_timestamp, around.now),
         phase=_phase(claim),
-        waits_for=(*_waits(claim, node, expanded, around.slices), *_rests(claim, around)),
+        waits_for=(*_waits(claim, node, expanded, around.slices), *_backoffs(claim, around)),
         missing_drivers=missing,
         disruption=tuple(_disruption(claim)),
         pods=tuple(str(nominee.key) for nominee in nominees_of(claim)),
@@ -136,7 +136,7 @@ def _waits(claim: NodeClaim, node: Node | None, expanded: Expanded | None, slice
         yield f"{phase}: {_usual(phase, claim)}"
 
 
-def _rests(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
+def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
     """Yield until when no machine like one that has failed is made."""
     kind, node_class = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, ""), claim.spec.node_class_ref.name
     for failure in (one for one in Failure if failed_at(claim, one)):

@@ -183,8 +183,8 @@ class PlayedCluster:
 
     def _may_come_up(self, claim: NodeClaim) -> bool:
         nominees = nominees_of(claim)
-        is_vain = bool(nominees) and all(self._tries[one.uid] >= MOST_NODES_A_POD for one in nominees)
-        return is_in_flight(self.cluster, claim) and not is_vain
+        is_unused = bool(nominees) and all(self._tries[one.uid] >= MOST_NODES_A_POD for one in nominees)
+        return is_in_flight(self.cluster, claim) and not is_unused
 
     def _show(self, value: KubernetesObject) -> None:
         self._scheduler.observe(ObjectChanged(value), self._time)

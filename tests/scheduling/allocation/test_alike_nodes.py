@@ -7,7 +7,7 @@ from dra_builders.values import cel, claim, claim_spec, device, driver_class, no
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import shape_of, usable_claims
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.fit.evaluate import ClaimDevices, Evaluator
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking import Fit, Refused
@@ -42,10 +42,10 @@ def looks(cluster: Cluster, asked: ResourceClaimSpec) -> dict[str, bool]:
     cluster.apply(wanted)
     resolved = usable_claims(cluster, wanted)
     assert isinstance(resolved, ResolvedClaims)
-    shape = shape_of(cluster, wanted, resolved)
+    shape = class_of(cluster, wanted, resolved)
     assert isinstance(shape, PodClass)
     evaluator = Evaluator(shape, cluster.nodes, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes))
-    found = {name: evaluator.look(name) for name in sorted(cluster.nodes)}
+    found = {name: evaluator.evaluate(name) for name in sorted(cluster.nodes)}
     assert all(isinstance(one, Fit | Refused) for one in found.values())
     return {name: isinstance(one, Fit) for name, one in found.items()}
 

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import pytest
 
-from dra_scheduling.allocation.constraints import AdminOrNormal, MatchAttribute, alike
+from dra_scheduling.allocation.constraints import AdminOrNormal, MatchAttribute, equivalent
 from dra_scheduling.allocation.search import Demand, Found, NotFound, search
 from dra_scheduling.allocation.shortage_proofs import Shortage, shortage
 
@@ -59,7 +59,7 @@ def test_the_budget_ends_a_search_without_an_answer() -> None:
 
 
 def test_alike_devices_are_in_the_same_sets() -> None:
-    assert alike(mask(1), [mask(0, 1, 2), mask(2, 3)], mask(*range(5))) == mask(0, 1)
+    assert equivalent(mask(1), [mask(0, 1, 2), mask(2, 3)], mask(*range(5))) == mask(0, 1)
 
 
 @pytest.mark.parametrize(

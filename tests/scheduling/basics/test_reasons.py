@@ -2,7 +2,15 @@ from itertools import permutations
 
 import pytest
 
-from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, in_short, one_line, told_once
+from dra_scheduling.basics.reasons import (
+    ClusterEvent,
+    FoldedReason,
+    Refusal,
+    fold,
+    in_short,
+    one_line,
+    without_repeated_hints,
+)
 
 
 def refusal(*, found: int, details: tuple[str, ...] = ()) -> Refusal:
@@ -62,13 +70,13 @@ def test_a_line_has_an_aside_once() -> None:
 def test_two_asides_are_told_once_each() -> None:
     reasons = [FoldedReason(reason="R", message="", nodes=1, asides=(aside,)) for aside in (", a", ", b")]
 
-    assert told_once("(x, a); (y, b); (x, a); (y, b)", reasons) == "(x, a); (y, b); (x); (y)"
+    assert without_repeated_hints("(x, a); (y, b); (x, a); (y, b)", reasons) == "(x, a); (y, b); (x); (y)"
 
 
 def test_an_aside_that_another_one_goes_on_from_stays_whole() -> None:
     reasons = [FoldedReason(reason="R", message="", nodes=1, asides=(aside,)) for aside in (", a", ", a && b")]
 
-    assert told_once("(x, a); (y, a && b); (x, a)", reasons) == "(x, a); (y, a && b); (x)"
+    assert without_repeated_hints("(x, a); (y, a && b); (x, a)", reasons) == "(x, a); (y, a && b); (x)"
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from dra_cases.random_clusters import living_cluster
 from dra_cases.trials import Operation, answers_of, carry_out, operations, state_of
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import shape_of, usable_claims
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.provisioning import plan
 
 seeds = st.integers(0, 10_000)
@@ -18,10 +18,10 @@ def orders_of(cluster: Cluster) -> dict[str, list[str]]:
     found = {}
     for pod in cluster.pending():
         resolved = usable_claims(cluster, pod)
-        shape = resolved if isinstance(resolved, Refusal) else shape_of(cluster, pod, resolved)
-        if not isinstance(shape, Refusal):
+        pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+        if not isinstance(pod_class, Refusal):
             with cluster.statement() as asking:
-                found[pod.metadata.name] = list(asking.evaluate(shape))
+                found[pod.metadata.name] = list(asking.evaluate(pod_class))
     return found
 
 

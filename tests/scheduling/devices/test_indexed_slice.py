@@ -55,7 +55,7 @@ def test_a_device_and_its_counters_are_as_they_were_written(pools_of: Callable[[
 
     assert (pool.key.driver, pool.key.pool, pool.pool.problem) == ("drv", "p", None)
     assert pool.device(0) == read_as(Device, DEVICE)
-    assert pool.stock_with(None).left == (8 * 10**9,)
+    assert pool.free_devices_with(None).left == (8 * 10**9,)
 
 
 @pytest.mark.parametrize(

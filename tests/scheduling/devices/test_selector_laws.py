@@ -51,7 +51,7 @@ def alone(program: Program, one: Device) -> bool | None:
 def test_devices_that_look_alike_to_a_selector_are_judged_as_each_would_be_alone(
     content: tuple[Device, ...], program: Program
 ) -> None:
-    selected, failed = IndexedSlice(resource_slice("s", content, node="n"), DEFAULT_FEATURES).judge(
+    selected, failed = IndexedSlice(resource_slice("s", content, node="n"), DEFAULT_FEATURES).evaluate(
         program, (1 << len(content)) - 1
     )
 

@@ -17,7 +17,7 @@ from dra_builders.values import (
 )
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import shape_of, usable_claims
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.fit.evaluate import ClaimDevices, Evaluator
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking import Fit
@@ -88,35 +88,35 @@ def cluster(nodes: list[Kind]) -> Cluster:
     return made
 
 
-def judge(world: Cluster, item: Pod) -> Evaluator:
+def evaluator(world: Cluster, item: Pod) -> Evaluator:
     resolved = usable_claims(world, item)
     assert not isinstance(resolved, Refusal)
-    shape = shape_of(world, item, resolved)
-    assert isinstance(shape, PodClass)
-    return Evaluator(shape, world.nodes, ClaimDevices(world.pools, world.ledger, world.classes))
+    pod_class = class_of(world, item, resolved)
+    assert isinstance(pod_class, PodClass)
+    return Evaluator(pod_class, world.nodes, ClaimDevices(world.pools, world.ledger, world.classes))
 
 
 @given(st.lists(kinds, min_size=2, max_size=4))
 def test_a_node_says_the_same_whichever_nodes_were_asked_before(nodes: list[Kind]) -> None:
     world = cluster(nodes)
     for item in PODS:
-        together = judge(world, item)
+        together = evaluator(world, item)
         for name in world.nodes:
-            assert together.look(name) == judge(cluster(nodes), item).look(name)
+            assert together.evaluate(name) == evaluator(cluster(nodes), item).evaluate(name)
 
 
 def test_nodes_that_look_the_same_share_one_verdict() -> None:
     world = cluster([({}, None, {}, 2, None), ({"zone": "a"}, None, {}, 2, None), ({}, None, {}, 3, None)])
-    together = judge(world, PODS[2])
-    first, same, other = (together.look(name) for name in world.nodes)
+    together = evaluator(world, PODS[2])
+    first, same, other = (together.evaluate(name) for name in world.nodes)
     assert first is same
     assert first != other
 
 
 def test_nodes_that_serve_another_alternative_have_verdicts_of_their_own() -> None:
     world = cluster([({}, None, {}, 2, None), ({}, None, {}, 1, None)])
-    together = judge(world, PODS[3])
-    best, other = (together.look(name) for name in world.nodes)
+    together = evaluator(world, PODS[3])
+    best, other = (together.evaluate(name) for name in world.nodes)
     assert isinstance(best, Fit)
     assert isinstance(other, Fit)
     assert best.score < other.score

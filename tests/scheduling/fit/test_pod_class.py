@@ -6,7 +6,7 @@ from dra_builders.values import claim, container, driver_class, pod, request
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
-from dra_scheduling.fit.pod_class import KEPT_SHAPES, ExtendedNeed, PodClass, PodClassCache
+from dra_scheduling.fit.pod_class import KEPT_CLASSES, ExtendedNeed, PodClass, PodClassCache
 from dra_scheduling.model.pods import Pod, Volume
 
 
@@ -18,8 +18,8 @@ def wanting(cpu: int) -> Pod:
     return pod("p", container(requests={"cpu": f"{cpu}m"}))
 
 
-def shape(world: Cluster, item: Pod) -> PodClass:
-    found = world.shapes.shape_of(item, ResolvedClaims(), world.classes)
+def pod_class(world: Cluster, item: Pod) -> PodClass:
+    found = world.pod_classes.class_of(item, ResolvedClaims(), world.classes)
     assert isinstance(found, PodClass)
     return found
 
@@ -27,12 +27,12 @@ def shape(world: Cluster, item: Pod) -> PodClass:
 def test_the_volume_that_the_server_gives_every_pod_does_not_tell_pods_apart() -> None:
     world = Cluster()
     first, second = (with_volume(pod(name), f"kube-api-access-{name}") for name in ("a", "b"))
-    assert shape(world, first) is shape(world, second)
+    assert pod_class(world, first) is pod_class(world, second)
 
 
 def test_pods_that_want_different_amounts_have_different_shapes() -> None:
     world = Cluster()
-    assert shape(world, wanting(1)) is not shape(world, wanting(2))
+    assert pod_class(world, wanting(1)) is not pod_class(world, wanting(2))
 
 
 def test_pods_that_ask_for_the_same_devices_share_the_answers_of_nodes() -> None:
@@ -43,7 +43,7 @@ def test_pods_that_ask_for_the_same_devices_share_the_answers_of_nodes() -> None
     for cpu, name in ((1, "one"), (2, "one"), (3, "two")):
         resolved = usable_claims(world, pod("p", claims={"c": name}))
         assert isinstance(resolved, ResolvedClaims)
-        found = world.shapes.shape_of(wanting(cpu), resolved, world.classes)
+        found = world.pod_classes.class_of(wanting(cpu), resolved, world.classes)
         assert isinstance(found, PodClass)
         need = found.need_on(frozenset(), world.classes)
         assert isinstance(need, ExtendedNeed)
@@ -55,14 +55,14 @@ def test_pods_that_ask_for_the_same_devices_share_the_answers_of_nodes() -> None
 
 def test_pods_that_take_turns_keep_their_shapes_however_many_there_are() -> None:
     world = Cluster()
-    first = [shape(world, wanting(cpu)) for cpu in range(1, 10 * KEPT_SHAPES)]
-    assert [shape(world, wanting(cpu)) for cpu in range(1, 10 * KEPT_SHAPES)] == first
+    first = [pod_class(world, wanting(cpu)) for cpu in range(1, 10 * KEPT_CLASSES)]
+    assert [pod_class(world, wanting(cpu)) for cpu in range(1, 10 * KEPT_CLASSES)] == first
 
 
 def test_shapes_that_hold_too_much_together_are_forgotten_but_for_the_last_ones() -> None:
     world = Cluster()
-    world.shapes = PodClassCache(kept_verdicts=0)
-    made = [shape(world, wanting(cpu)) for cpu in range(1, KEPT_SHAPES + 2)]
-    assert shape(world, wanting(KEPT_SHAPES + 1)) is made[-1]
-    assert shape(world, wanting(2)) is made[1]
-    assert shape(world, wanting(1)) is not made[0]
+    world.pod_classes = PodClassCache(kept_verdicts=0)
+    made = [pod_class(world, wanting(cpu)) for cpu in range(1, KEPT_CLASSES + 2)]
+    assert pod_class(world, wanting(KEPT_CLASSES + 1)) is made[-1]
+    assert pod_class(world, wanting(2)) is made[1]
+    assert pod_class(world, wanting(1)) is not made[0]

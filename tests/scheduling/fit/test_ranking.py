@@ -12,13 +12,13 @@ class Nodes:
         self.changes = ChangeLog()
         self.ranking = Ranking()
 
-    def look(self, node: str) -> Verdict | None:
+    def evaluate(self, node: str) -> Verdict | None:
         self.asked.append(node)
         return self.verdicts[node]
 
     def best(self) -> str | None:
-        self.ranking.refresh(list(self.verdicts), self.changes, self.look)
-        return self.ranking.best(self.changes, self.look)
+        self.ranking.refresh(list(self.verdicts), self.changes, self.evaluate)
+        return self.ranking.best(self.changes, self.evaluate)
 
     def set(self, node: str, verdict: Verdict | None) -> None:
         self.verdicts[node] = verdict
@@ -162,7 +162,7 @@ def undo(nodes: Nodes, mark: LogMark, **verdicts: Verdict) -> None:
 def test_nodes_come_in_order_and_those_that_lost_a_shared_device_in_between_not_at_all() -> None:
     nodes = Nodes(n3=Fit((3,)), n1=Fit((1,)), n2=Fit((2,)), n4=refused())
     nodes.best()
-    assert list(nodes.ranking.in_order(nodes.changes, nodes.look)) == ["n1", "n2", "n3"]
+    assert list(nodes.ranking.in_order(nodes.changes, nodes.evaluate)) == ["n1", "n2", "n3"]
     nodes.verdicts |= {"n1": refused(), "n2": Fit((4,))}
     nodes.changes.shared_takes += 1
-    assert list(nodes.ranking.in_order(nodes.changes, nodes.look)) == ["n3", "n2"]
+    assert list(nodes.ranking.in_order(nodes.changes, nodes.evaluate)) == ["n3", "n2"]

@@ -69,8 +69,8 @@ def tenants() -> Cluster:
     return cluster
 
 
-def shape(cluster: Cluster, item: Pod) -> PodClass:
-    found = cluster.shapes.shape_of(item, ResolvedClaims(), cluster.classes)
+def pod_class(cluster: Cluster, item: Pod) -> PodClass:
+    found = cluster.pod_classes.class_of(item, ResolvedClaims(), cluster.classes)
     assert isinstance(found, PodClass)
     return found
 
@@ -96,17 +96,17 @@ def test_the_message_on_the_pod_names_what_an_added_rule_says() -> None:
 def test_explain_tells_an_added_rule_besides_what_others_say() -> None:
     cluster = tenants()
     wanted = pod("p", namespace="red", node_name="n1")
-    view = view_of(cluster, shape(cluster, wanted), cluster.nodes["n2"], SearchBudget())
+    view = view_of(cluster, pod_class(cluster, wanted), cluster.nodes["n2"], SearchBudget())
     assert [one.reason for one in view.obstacles] == ["NodeNameMismatch", "OtherNamespace"]
 
 
 def test_what_an_added_rule_reads_tells_classes_of_pods_apart() -> None:
     red, blue = pod("p", namespace="red"), pod("p", namespace="blue")
-    assert shape(Cluster(), red).plain_checks == ()
+    assert pod_class(Cluster(), red).plain_checks == ()
     plain = Cluster()
-    assert shape(plain, red) is shape(plain, blue)
+    assert pod_class(plain, red) is pod_class(plain, blue)
     cluster = tenants()
-    assert shape(cluster, red) is not shape(cluster, blue)
+    assert pod_class(cluster, red) is not pod_class(cluster, blue)
 
 
 def test_a_plan_makes_the_node_that_an_added_rule_demands_and_says_where_none_can_be() -> None:

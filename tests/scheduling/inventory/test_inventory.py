@@ -171,7 +171,10 @@ def test_types_with_the_same_devices_differ_by_the_daemons_that_take_some() -> N
     daemon = {"wants": ["r"], "needs": {"example.com/gpu": {"operator": "Exists"}}}
     found = inventory(pools=POOL, types={"x": seen, "y": seen, "z": gpu}, daemons={"d": daemon, "plain": {"cpu": 1}})
 
-    assert [sorted(table(found).names(kin.members)) for kin in table(found).kin] == [["x", "y"], ["z"]]
+    assert [sorted(table(found).names(machine_class.members)) for machine_class in table(found).machine_class] == [
+        ["x", "y"],
+        ["z"],
+    ]
 
 
 def test_a_type_that_becomes_faulty_is_no_longer_planned_with() -> None:

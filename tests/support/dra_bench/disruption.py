@@ -105,14 +105,14 @@ def _pod(fleet: Fleet, name: str, node: str, devices: Sequence[DeviceID]) -> Non
 
 
 def _ask_all(fleet: Fleet) -> tuple[int, int]:
-    outlook = DisruptionView(fleet.cluster)
+    view = DisruptionView(fleet.cluster)
     names = sorted(fleet.cluster.nodes)[:CANDIDATES]
-    results = [_without(outlook, name) for name in names]
+    results = [_without(view, name) for name in names]
     return sum(result.is_possible for result in results), sum(len(result.created) for result in results)
 
 
-def _without(outlook: DisruptionView, name: str) -> WhatIf:
-    with simulation(outlook, [name]) as scenario:
+def _without(view: DisruptionView, name: str) -> WhatIf:
+    with simulation(view, [name]) as scenario:
         return scenario.result()
 
 

@@ -35,12 +35,12 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     @staticmethod
     def of_result(result: Plain) -> "Decisions":
         """Return the decisions in the JSON that `dra simulate -o json` prints."""
-        shape = msgspec.convert(result, _Result)
-        requests = (read_as(BindRequest, request) for request in shape.bind_requests)
+        pod_class = msgspec.convert(result, _Result)
+        requests = (read_as(BindRequest, request) for request in pod_class.bind_requests)
         return Decisions(
             bind_requests={str(_pod_key(request)): request for request in requests},
-            pending={entry.pod: entry for entry in shape.pending},
-            steps=shape.stats["searchSteps"],
+            pending={entry.pod: entry for entry in pod_class.pending},
+            steps=pod_class.stats["searchSteps"],
         )
 
 

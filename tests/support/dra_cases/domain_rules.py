@@ -52,12 +52,12 @@ class AppsByZone:
     def release(self, pod: Pod, labels: Mapping[str, str]) -> None:
         self._count(pod, labels, -1)
 
-    def judge(self) -> None:
+    def update_domains(self) -> None:
         for app in self._changed:
             self._judge(app)
         self._changed.clear()
 
-    def judge_all(self) -> None:
+    def update_all_domains(self) -> None:
         for app in list(self._read):
             self._judge(app)
 
