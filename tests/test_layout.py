@@ -2,8 +2,11 @@ import ast
 import re
 from collections import defaultdict
 from collections.abc import Iterator
+from graphlib import TopologicalSorter
 from pathlib import Path
+from statistics import median
 
+import grimp
 import pytest
 
 ROOT = Path(__file__).parent.parent
@@ -80,6 +83,20 @@ def test_no_module_is_too_long_to_read() -> None:
     }
 
     assert long == {}
+
+
+def test_concepts_are_not_scattered_over_small_files() -> None:
+    lengths = [len(path.read_text().splitlines()) for _, path in product_modules() if path.name != "__init__.py"]
+
+    assert 100 <= median(lengths) <= 200
+
+
+def test_the_graph_of_imports_has_no_cycle() -> None:
+    graph = grimp.build_graph(*(Path(package).name for package in PACKAGES), cache_dir=None)
+    imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
+
+    # A CycleError names the modules.
+    assert set(TopologicalSorter(imports).static_order()) == graph.modules
 
 
 def test_a_public_class_has_its_name_for_itself() -> None:

@@ -20,8 +20,13 @@ from dra_scheduling.model.claims import (
     ResourceClaimSpec,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_keys, claim_names
-from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
+from dra_scheduling.model.pods import (
+    NodeAllocatableResourceClaimStatus,
+    Pod,
+    PodExtendedResourceClaimStatus,
+    claim_keys,
+    claim_names,
+)
 
 SPECIAL_INFIX = "-extended-resources-"
 NAME_LENGTH = 63

@@ -17,8 +17,7 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.fractions import FRACTION_TYPES, INSTEAD, fraction_problem
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_keys
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import Node, claim_keys
 
 
 def refusal(

@@ -26,11 +26,11 @@ from dra_scheduling.wire import (
     unknown_fields_of,
 )
 from dra_simulator.admission import Policies, created, registered_node, time_after
+from dra_simulator.api_validation import refused
 from dra_simulator.crd_schema import refused_by_schema
 from dra_simulator.identity import Names, with_uid
 from dra_simulator.load import Loaded, Manifest
 from dra_simulator.problems import InputProblem
-from dra_simulator.refused import refused
 from dra_simulator.replicas import PodMaker, Workload, workload_of
 from dra_simulator.schema import fields_that_do_not_exist
 from dra_simulator.templates import ClaimMaker

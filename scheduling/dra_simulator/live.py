@@ -21,8 +21,7 @@ from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
 from dra_simulator.launch.nodeclaim_progress import time_now
 from dra_simulator.load import DUMPED_AT
-from dra_simulator.output import emit
-from dra_simulator.tables import Table
+from dra_simulator.output import Table, emit
 
 DONE = 0
 Record = dict[str, str | list[str]]

@@ -13,7 +13,7 @@ from dra_scheduling.inventory import Nominee, nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
-from dra_scheduling.nodeclaims.lifecycle_steps import CONSOLIDATABLE, REGISTERED
+from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
 from dra_scheduling.provisioning.pending_pod_checks import ask
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.access import LiveCluster
@@ -21,18 +21,17 @@ from dra_simulator.complete import complete
 from dra_simulator.launch.host_json import group_in_plain_values
 from dra_simulator.launch.host_tables import SERVES, called, price_text, reasons_text, types_of
 from dra_simulator.launch.host_views import Surveyor, TypeGroup, grouped
-from dra_simulator.launch.made_up_provider import Catalogue
 from dra_simulator.launch.nodeclaim_progress import (
     NodeClaimProgress,
     NodeClaimSurroundings,
     nodeclaim_progress,
     time_now,
 )
+from dra_simulator.launch.simulated_provider import Catalogue
 from dra_simulator.live import everything
 from dra_simulator.load import load
-from dra_simulator.output import emit
+from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
-from dra_simulator.tables import Block, Table
 
 DONE = 0
 HEADERS = ("NODECLAIM", "POOL", "TYPE", "ZONE", "NODE", "AGE", "PHASE", "WAITS FOR", "PODS")

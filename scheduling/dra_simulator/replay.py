@@ -11,9 +11,8 @@ import msgspec
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.record import InvalidRecordingError
 from dra_scheduling.cycle.replay import Divergence, Replayed, replay
-from dra_simulator.output import emit
+from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
-from dra_simulator.tables import Block, Table
 
 DONE, SAYS_NO = 0, 1
 GZIP_SUFFIX = ".gz"

@@ -12,8 +12,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Toleration
 from dra_scheduling.model.pods import Affinity, Node, NodeAffinity, Pod, PodSpec
 from dra_scheduling.wire import InvalidObjectError, read_as
+from dra_simulator.api_validation import refused_pod_spec
 from dra_simulator.identity import uid_of
-from dra_simulator.refused import refused_pod_spec
 from dra_simulator.workloads import MOST_PODS, WorkloadPodTemplate, pod_templates
 
 DAEMON_TOLERATIONS = tuple(

@@ -7,9 +7,9 @@ from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.state.assignments import Assignment
 from dra_simulator.check.findings import Finding, Severity
 from dra_simulator.launch.host_tables import claims_table
-from dra_simulator.launch.made_up_provider import Catalogue
+from dra_simulator.launch.simulated_provider import Catalogue
+from dra_simulator.output import Block, Table
 from dra_simulator.simulate import Simulation
-from dra_simulator.tables import Block, Table
 
 
 def simulation_blocks(simulation: Simulation) -> list[Block]:

@@ -17,8 +17,8 @@ from dra_scheduling.provisioning import Nomination
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.complete import World
-from dra_simulator.launch.made_up_provider import Catalogue, Provider
-from dra_simulator.launch.played_cluster import HORIZON_SECONDS, PlayedCluster, Watcher, nomination_of
+from dra_simulator.launch.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher, nomination_of
+from dra_simulator.launch.simulated_provider import Catalogue, Provider
 
 Left = Unschedulable | Waiting | OutOfBudget
 
@@ -69,7 +69,7 @@ def simulate(
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
-    played = PlayedCluster(_objects(world, whose), features, watchers, world.now, profile)
+    played = SimulatedCluster(_objects(world, whose), features, watchers, world.now, profile)
     played.run()
     if nodes is Nodes.LAUNCHED:
         provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)

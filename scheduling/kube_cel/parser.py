@@ -1,14 +1,19 @@
-"""Source text to syntax tree."""
+"""Source text to syntax tree.
+
+Only the grammar file of cel-python is used. Importing the package itself would load an evaluator that selectors never
+run on, and its parser class keeps one parser per process that all users must share.
+"""
 
 from collections.abc import Callable
 from functools import lru_cache
+from importlib.machinery import SourceFileLoader
+from importlib.util import find_spec
 from typing import Any, cast
 
 from lark import Lark, Token, Transformer
 from lark.exceptions import UnexpectedCharacters, UnexpectedInput, UnexpectedToken
 
 from kube_cel.errors import CompileError
-from kube_cel.grammar import grammar_text
 from kube_cel.literals import read_bytes, read_double, read_int, read_string, read_uint
 from kube_cel.macros import call, expand, ident, literal
 from kube_cel.tree import (
@@ -35,6 +40,30 @@ from kube_cel.tree import (
     depth_over,
 )
 
+DIALECT = r"""
+%override relation_in  : relation KEYWORD_IN
+%override member       : member_dot | member_dot_arg | member_optional_dot | member_index | member_optional_index
+                       | member_object | primary
+%override member_dot   : member "." (IDENT | ESCAPED_IDENT)
+member_optional_dot    : member "." "?" (IDENT | ESCAPED_IDENT)
+member_optional_index  : member "[" "?" expr "]"
+%override list_lit     : "[" [listinits] [","] "]"
+listinits              : listinit | listinits "," listinit
+listinit               : ["?"] expr
+%override map_lit      : "{" [mapinits] [","] "}"
+%override mapinits     : mapinit | mapinits "," mapinit
+mapinit                : ["?"] expr ":" expr
+%override literal      : UINT_LIT | FLOAT_LIT | INT_LIT | MLSTRING_LIT | STRING_LIT | BYTES_LIT
+
+KEYWORD_IN             : /in(?![_a-zA-Z0-9])/
+ESCAPED_IDENT          : /`[a-zA-Z0-9_.\-\/ ]+`/
+%override FLOAT_LIT    : /-?(?:[0-9]+\.[0-9]+(?:[eE][+-]?[0-9]+)?|[0-9]+[eE][+-]?[0-9]+|\.[0-9]+(?:[eE][+-]?[0-9]+)?)/
+%override STRING_LIT   : /(?:[rR]"[^"\n\r]*"|[rR]'[^'\n\r]*'|"(?:\\.|[^\\"\n\r])*"|'(?:\\.|[^\\'\n\r])*')/
+%override MLSTRING_LIT : /(?s:[rR]"{3}.*?"{3}|[rR]'{3}.*?'{3}|"{3}(?:\\.|[^\\])*?"{3}|'{3}(?:\\.|[^\\])*?'{3})/
+"""
+"""Beyond cel-python: optional fields, indices and elements, trailing commas, escaped field names, whole keywords."""
+
+
 MAX_SOURCE_BYTES = 10 * 1024
 """CELSelectorExpressionMaxLength of the resource API."""
 MAX_DEPTH = 100
@@ -58,6 +87,15 @@ _READERS: dict[str, Callable[[str], LiteralValue]] = {
 
 Children = list[Any]
 """What Lark hands to a rule: tokens and what the rules below have returned."""
+
+
+def grammar_text() -> str:
+    """Return the whole grammar in Lark's notation."""
+    spec = find_spec("celpy")
+    if spec is None or spec.submodule_search_locations is None or not isinstance(spec.loader, SourceFileLoader):
+        raise ImportError("the grammar file of cel-python is not installed")
+    base = spec.loader.get_data(f"{spec.submodule_search_locations[0]}/cel.lark")
+    return base.decode() + DIALECT
 
 
 def parse(source: str) -> SyntaxNode:

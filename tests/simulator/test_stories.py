@@ -24,7 +24,7 @@ from dra_scheduling.model.slices import Device
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.explain.explain_pod import Explanation, explain
 from dra_simulator.explain.explain_text import explanation_blocks
-from dra_simulator.tables import Table
+from dra_simulator.output import Table
 
 GPU = "gpu.example.com"
 NEW = f'device.attributes["{GPU}"].new'

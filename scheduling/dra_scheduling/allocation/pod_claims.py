@@ -10,8 +10,7 @@ from dra_scheduling.model.fractions import fraction_problem
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.namespaces import ADMIN_ACCESS_LABEL, Namespace
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
-from dra_scheduling.model.pod_claim_names import claim_key, claim_names
-from dra_scheduling.model.pods import Pod, PodResourceClaim
+from dra_scheduling.model.pods import Pod, PodResourceClaim, claim_key, claim_names
 
 ClaimLookup = Callable[[ObjectKey], ResourceClaim | None]
 AllocationLookup = Callable[[ObjectKey], AllocationResult | None]

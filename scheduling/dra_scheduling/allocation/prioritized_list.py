@@ -28,7 +28,7 @@ once it is the first request's turn to change:
 Of twelve combinations three were searched; the fourth is the first that is left.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 import msgspec
 
@@ -37,7 +37,6 @@ from dra_scheduling.allocation.allocation_refusals import gave_up, not_in_time
 from dra_scheduling.allocation.alternatives_tried import AlternativesTried
 from dra_scheduling.allocation.attempt import AttemptState, FailedAttempt, Spent, attempt
 from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.conflict_core import core
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.device_masks import candidates_of
 from dra_scheduling.allocation.flat_requests import FlatRequest, RequestFrame, frame_of
@@ -341,3 +340,24 @@ class _Choice:
         if self._is_late():
             return Exhausted(refusal=not_in_time(asks), steps=self._steps, is_late=True)
         return Exhausted(refusal=gave_up(asks, self._steps), steps=self._steps)
+
+
+def core(places: Sequence[int], fails: Callable[[Sequence[int]], bool]) -> tuple[int, ...]:
+    """Return places that fail by themselves, the last of them as early as can be, and none that may be left out.
+
+    All together fail, and so does whatever has places in it that fail. Where `fails` does not know it says no, and more
+    places than needed are returned.
+    """
+    least, most = 1, len(places)
+    while least < most:
+        middle = (least + most) // 2
+        if fails(places[:middle]):
+            most = middle
+        else:
+            least = middle + 1
+    kept = list(places[:most])
+    for place in places[: most - 1]:
+        fewer = [one for one in kept if one != place]
+        if fails(fewer):
+            kept = fewer
+    return tuple(kept)

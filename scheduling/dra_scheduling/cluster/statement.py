@@ -18,8 +18,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices import PoolIndex
-from dra_scheduling.devices.ledger import Held, Ledger, Source
-from dra_scheduling.devices.ledger_entries import special_owner
+from dra_scheduling.devices.ledger import Held, Ledger, Source, special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, ClaimDevices, Evaluator
 from dra_scheduling.fit.pod_class import PodClass
@@ -28,8 +27,7 @@ from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nomine
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.pod_claim_names import claim_keys
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook

@@ -14,11 +14,10 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
-from dra_scheduling.devices.ledger_entries import special_owner
+from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_keys
-from dra_scheduling.model.pods import Pod, Turn
+from dra_scheduling.model.pods import Pod, Turn, claim_keys
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget
 
 FIRST_BACKOFF = 1.0

@@ -19,7 +19,7 @@ from dra_scheduling.disruption.next_decision import has_expired
 from dra_scheduling.model.conditions import Condition, with_condition, without_condition
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
-from dra_scheduling.nodeclaims.lifecycle_steps import (
+from dra_scheduling.nodeclaims.conditions_and_steps import (
     CONSOLIDATABLE,
     DISRUPTION_REASON,
     INITIALIZED,
@@ -29,7 +29,7 @@ from dra_scheduling.nodeclaims.lifecycle_steps import (
     Step,
     Wait,
 )
-from dra_scheduling.nodeclaims.lifecycle_steps import DRIFTED as DRIFTED_CONDITION
+from dra_scheduling.nodeclaims.conditions_and_steps import DRIFTED as DRIFTED_CONDITION
 
 REASONS = frozenset({DRIFTED, EMPTY, EXPIRED, UNDERUTILIZED})
 EVENT_SECONDS = 10.0

@@ -1,14 +1,15 @@
 """What the operator writes into the status of an InstanceType."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.instancetypes.expansion import Expanded
+from dra_scheduling.instancetypes.expansion import Expanded, expand
 from dra_scheduling.instancetypes.instance_type_faults import InstanceTypeFault
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.instancetypes import DriverDevices, InstanceType, InstanceTypeStatus
+from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, DriverDevices, InstanceType, InstanceTypeStatus
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
 VALID = "Valid"
@@ -53,3 +54,25 @@ def _decimal(price: Quantity) -> str:
 
 def _text(faults: Sequence[InstanceTypeFault]) -> str:
     return in_short([str(fault) for fault in faults], MOST_SHOWN, "; ")
+
+
+def namesake_fault(
+    value: InstanceType, others: Iterable[InstanceType], features: Features = DEFAULT_FEATURES
+) -> InstanceTypeFault | None:
+    """Return what is wrong with a sound type where another one has its label and may be used by the same node class.
+
+    Of several the first by name is used; a type that is not sound takes no name away.
+    """
+    equivalent = (
+        other.name
+        for other in others
+        if other.name < value.name
+        and other.instance_type == value.instance_type
+        and other.shares_class_with(value)
+        and isinstance(expand(other, features), Expanded)
+    )
+    used = min(equivalent, default="")
+    if not used:
+        return None
+    message = f"{INSTANCE_TYPE_LABEL}={value.instance_type} are the nodes of InstanceType {used} already"
+    return InstanceTypeFault("metadata.name" if value.name == value.instance_type else "spec.requirements", message)

@@ -1,10 +1,7 @@
 """NodeClaims from their creation to a node that pods can use, and to their end, as functions of what the API shows."""
 
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.nodeclaims.foreign_nodeclaims import gate_step
-from dra_scheduling.nodeclaims.initialization_gate import published_devices, shut_by
-from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
-from dra_scheduling.nodeclaims.lifecycle_steps import (
+from dra_scheduling.nodeclaims.conditions_and_steps import (
     ChangeNode,
     ChangeStatus,
     ChangeType,
@@ -17,6 +14,9 @@ from dra_scheduling.nodeclaims.lifecycle_steps import (
     Wait,
     is_own,
 )
+from dra_scheduling.nodeclaims.foreign_nodeclaims import gate_step
+from dra_scheduling.nodeclaims.initialization_gate import published_devices, shut_by
+from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.nodepool_status import pool_status
 from dra_scheduling.nodeclaims.termination import termination_step

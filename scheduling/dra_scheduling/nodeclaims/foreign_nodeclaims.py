@@ -1,9 +1,9 @@
 """The gate for nodes whose NodeClaims others look after: a start-up taint that goes when the drivers have published."""
 
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, ChangeNode, Notice, Step, Wait
 from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
 from dra_scheduling.nodeclaims.lifecycle import NodeClaimSituation, gate_begins
-from dra_scheduling.nodeclaims.lifecycle_steps import DRIVERS_TAINT, ChangeNode, Notice, Step, Wait
 
 
 def gate_step(at: NodeClaimSituation) -> Step:

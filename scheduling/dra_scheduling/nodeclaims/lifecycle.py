@@ -18,17 +18,7 @@ from dra_scheduling.model.instancetypes import Failure, InstanceType
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import REGISTERED_LABEL, Node
-from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
-from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
-from dra_scheduling.nodeclaims.launch_failures import (
-    LAUNCH_TIMEOUT,
-    PROOFS,
-    REGISTRATION_TIMEOUT,
-    failed,
-    has_failed,
-    succeeded,
-)
-from dra_scheduling.nodeclaims.lifecycle_steps import (
+from dra_scheduling.nodeclaims.conditions_and_steps import (
     DEVICES_AS_PROMISED,
     DRIVERS_TAINT,
     INITIALIZED,
@@ -46,9 +36,20 @@ from dra_scheduling.nodeclaims.lifecycle_steps import (
     Step,
     Wait,
 )
+from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
+from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
+from dra_scheduling.nodeclaims.launch_failures import (
+    LAUNCH_TIMEOUT,
+    MISSING,
+    PROOFS,
+    REGISTRATION_TIMEOUT,
+    compared,
+    failed,
+    has_failed,
+    succeeded,
+)
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.nodepool_status import validation
-from dra_scheduling.nodeclaims.promised_devices import MISSING, compared
 
 NOT_FOUND = "NodeNotFound"
 SEVERAL = "MultipleNodesFound"

@@ -14,9 +14,9 @@ from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.instancetypes import Failure
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
+from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 from dra_scheduling.nodeclaims.launch_failures import LAUNCH_TIMEOUT
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
-from dra_scheduling.nodeclaims.lifecycle_steps import is_own
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from dra_scheduling.state.node_state import NodeState, PodCharge

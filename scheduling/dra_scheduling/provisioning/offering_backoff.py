@@ -10,8 +10,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import MachineTable
 from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 from dra_scheduling.nodeclaims.launch_failures import has_failed, is_counted
-from dra_scheduling.nodeclaims.lifecycle_steps import is_own
 
 MOST_NAMED = 3
 REASONS = {Failure.REGISTRATION: "NodesNotRegistered", Failure.DEVICES: "DevicesNotPublished"}

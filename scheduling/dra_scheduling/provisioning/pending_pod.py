@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.claim_validation import Called
 from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.basics.features import Features
-from dra_scheduling.devices.ledger_entries import special_holder
+from dra_scheduling.devices.ledger import special_holder
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.special_claim import SpecialClaim
 from dra_scheduling.fit.pod_class import ExtendedNeed, PodClass, display_name

@@ -15,8 +15,7 @@ from dra_scheduling.model.bindrequests import (
     ResourceClaimAllocation,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_key
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook, Intent

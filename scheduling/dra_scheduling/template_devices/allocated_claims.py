@@ -1,20 +1,55 @@
 """The claims that have devices already: what they require of a candidate, one after the other."""
 
+from collections.abc import Iterable
+
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements, matches, merged, on_new_nodes
+from dra_scheduling.devices.ledger import Holder, holder_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.node_selectors import NodeSelector
-from dra_scheduling.template_devices.claim_records import ClaimRecord, Records
 from dra_scheduling.template_devices.device_host import DeviceHost
+from dra_scheduling.template_devices.device_uses import ClaimRecord, Records
 from dra_scheduling.template_devices.published_devices import Term
-from dra_scheduling.template_devices.replanned_claims import Replanning
 
 NOT_REACHABLE = "ClaimNotReachable"
 IN_CLUSTER = "in-cluster allocation topology is incompatible with NodeClaim requirements"
 IN_MEMORY = "in-memory allocation topology is incompatible with NodeClaim requirements"
 BOUND = "claim is bound to a different in-flight NodeClaim"
+
+
+class Replanning(msgspec.Struct, frozen=True):
+    """The uids of the pods that go, and the holders whose devices count as free for that reason.
+
+    One predicate decides about the claim and about its devices, so that a freed device always belongs to a claim that
+    is planned anew.
+    """
+
+    deleting: frozenset[str] = frozenset()
+    holders: frozenset[Holder] = frozenset()
+
+    @classmethod
+    def of(cls, deleting: Iterable[str], claims: Iterable[ResourceClaim]) -> "Replanning":
+        """Return what follows from these pods going: `claims` are all claims of the cluster."""
+        going = frozenset(deleting)
+        return cls(going, frozenset(holder_of(claim) for claim in claims if _is_left(claim, going)))
+
+    def concerns(self, claim: ResourceClaim) -> bool:
+        """Whether the claim's allocation does not count any more."""
+        return _is_left(claim, self.deleting)
+
+
+NOTHING_GOES = Replanning()
+
+
+def _is_left(claim: ResourceClaim, going: frozenset[str]) -> bool:
+    consumers = claim.status.reserved_for
+    return (
+        claim.status.allocation is not None
+        and bool(consumers)
+        and all((user.api_group, user.resource) == ("", "pods") and user.uid in going for user in consumers)
+    )
 
 
 class Settled(msgspec.Struct, frozen=True, kw_only=True):

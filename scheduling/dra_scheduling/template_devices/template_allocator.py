@@ -32,11 +32,11 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.template_devices.allocated_claims import GivenDevices, Settled, settle
+from dra_scheduling.template_devices.allocated_claims import NOTHING_GOES, GivenDevices, Replanning, Settled, settle
 from dra_scheduling.template_devices.allocation_tracker import AllocationTracker
 from dra_scheduling.template_devices.attribute_bindings import AttributeBindings
-from dra_scheduling.template_devices.claim_records import ClaimRecord, Records
 from dra_scheduling.template_devices.device_host import DeviceHost, DeviceHostType
+from dra_scheduling.template_devices.device_uses import ClaimRecord, Records
 from dra_scheduling.template_devices.device_views import DeviceViews
 from dra_scheduling.template_devices.nodes_being_set_up import template_seeds
 from dra_scheduling.template_devices.placement_trials import PlacementTrial, SearchContext, best_of, rounds
@@ -44,15 +44,16 @@ from dra_scheduling.template_devices.planned_claims import PodClaims, Question
 from dra_scheduling.template_devices.published_devices import Published
 from dra_scheduling.template_devices.reach_boxes import TooManyReachBoxesError
 from dra_scheduling.template_devices.reach_domains import ReachDomains, Reached, domains_of, domains_of_node
-from dra_scheduling.template_devices.replanned_claims import NOTHING_GOES, Replanning
 from dra_scheduling.template_devices.template_outcomes import (
     Allotment,
     CandidateAnswer,
     Denied,
     Pruned,
     UnfinishedSearch,
+    denied,
+    gave_up,
+    nothing_left,
 )
-from dra_scheduling.template_devices.template_refusals import denied, gave_up, nothing_left
 
 DEFAULT_POD_BUDGET = SearchBudget()
 

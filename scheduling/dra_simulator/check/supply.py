@@ -14,7 +14,7 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.nodeclaims import pool_faults
-from dra_scheduling.nodeclaims.lifecycle_steps import OWN_GROUP
+from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_simulator.check.findings import Remarks, error, warning
 from dra_simulator.complete import World

@@ -9,7 +9,7 @@ from dra_simulator.explain.held_devices import held_table
 from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_simulator.launch.host_tables import supply_blocks
-from dra_simulator.tables import Block, Table
+from dra_simulator.output import Block, Table
 
 MOST_SHOWN = 20
 """So many kinds of nodes fit on a screen; the others are in the JSON."""

@@ -7,9 +7,8 @@ import msgspec
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_keys
-from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod
-from dra_simulator.tables import Table
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_keys
+from dra_simulator.output import Table
 
 
 class HeldDevice(msgspec.Struct, frozen=True, kw_only=True):

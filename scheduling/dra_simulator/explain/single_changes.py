@@ -17,8 +17,7 @@ from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
-from dra_scheduling.devices.ledger import Holder, Source
-from dra_scheduling.devices.ledger_entries import holder_of, special_holder
+from dra_scheduling.devices.ledger import Holder, Source, holder_of, special_holder
 from dra_scheduling.devices.selections import SelectorText, selection, wish
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import Toleration

@@ -10,8 +10,8 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims.launching import Instance, chosen
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_simulator.launch.host_views import ProvisioningExplanation, TypeGroup
-from dra_simulator.launch.made_up_provider import Catalogue
-from dra_simulator.tables import Block, Table
+from dra_simulator.launch.simulated_provider import Catalogue
+from dra_simulator.output import Block, Table
 from kube_cel.quantity import NANO_PER_UNIT
 
 MOST_SHOWN = 20

@@ -13,9 +13,7 @@ from dra_scheduling.model.instancetypes import Failure
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
-from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
-from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
-from dra_scheduling.nodeclaims.lifecycle_steps import (
+from dra_scheduling.nodeclaims.conditions_and_steps import (
     CONSOLIDATABLE,
     DEVICES_AS_PROMISED,
     DISRUPTION_REASON,
@@ -25,6 +23,8 @@ from dra_scheduling.nodeclaims.lifecycle_steps import (
     LAUNCHED,
     REGISTERED,
 )
+from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
+from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
 from dra_scheduling.provisioning.in_flight_nodeclaims import has_failed
 from dra_simulator.launch.host_tables import types_of
 

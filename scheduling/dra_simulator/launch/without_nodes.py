@@ -6,9 +6,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Move, WhatIf, WhatIfOptions, simulate_without
 from dra_scheduling.wire import write
 from dra_simulator.launch.host_tables import claims_table, price_text
-from dra_simulator.launch.made_up_provider import Catalogue
+from dra_simulator.launch.simulated_provider import Catalogue
+from dra_simulator.output import Block, Table
 from dra_simulator.problems import InputProblem, UnusableInputError
-from dra_simulator.tables import Block, Table
 
 OPTION = "--without-node"
 

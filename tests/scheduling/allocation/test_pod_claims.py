@@ -17,8 +17,7 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
-from dra_scheduling.model.pod_claim_names import claim_key
-from dra_scheduling.model.pods import Node, Pod, PodResourceClaim, PodResourceClaimStatus, PodSpec, PodStatus
+from dra_scheduling.model.pods import Node, Pod, PodResourceClaim, PodResourceClaimStatus, PodSpec, PodStatus, claim_key
 
 GPU = DeviceID("gpu.example.com", "n1", "gpu-0")
 SHARED = pod("p", claims={"gpu": "shared"})

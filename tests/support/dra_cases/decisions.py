@@ -10,8 +10,7 @@ from dra_scheduling.basics.reasons import FoldedReason
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_key
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.wire import KubernetesObject, read_as, write
 
 Plain = Mapping[str, object]

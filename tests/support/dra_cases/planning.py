@@ -6,8 +6,7 @@ from typing import Any
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import NodePlace, PoolIndex
-from dra_scheduling.devices.ledger import Ledger, Source
-from dra_scheduling.devices.ledger_entries import held_by, holder_of
+from dra_scheduling.devices.ledger import Ledger, Source, held_by, holder_of
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement

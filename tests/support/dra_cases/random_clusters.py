@@ -17,7 +17,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.claims import ResourceClaimConsumerReference
-from dra_scheduling.model.pod_claim_names import claim_keys
+from dra_scheduling.model.pods import claim_keys
 from dra_scheduling.provisioning import plan
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read

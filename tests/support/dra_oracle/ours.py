@@ -12,8 +12,7 @@ from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices import NodePlace, PoolIndex
-from dra_scheduling.devices.ledger import Ledger, Source
-from dra_scheduling.devices.ledger_entries import held_by
+from dra_scheduling.devices.ledger import Ledger, Source, held_by
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice

@@ -8,8 +8,7 @@ from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name, is_extended_name
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pod_claim_names import claim_keys
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.wire import KubernetesObject, key_of
 

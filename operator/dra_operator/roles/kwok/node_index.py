@@ -9,7 +9,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims.lifecycle_steps import is_own
+from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 
 
 class NodeIndex:

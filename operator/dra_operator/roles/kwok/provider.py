@@ -13,8 +13,8 @@ from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness, on_node
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.conditions_and_steps import DRAINED, LAUNCHED, REGISTERED
 from dra_scheduling.nodeclaims.launching import Instance, chosen
-from dra_scheduling.nodeclaims.lifecycle_steps import DRAINED, LAUNCHED, REGISTERED
 
 NO_CAPACITY = "InsufficientCapacity"
 NAME_TAKEN = "NodeNameTaken"

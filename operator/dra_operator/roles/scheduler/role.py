@@ -32,7 +32,7 @@ from dra_scheduling.cycle.timers import ClockDeadlines, SearchDeadlines
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.nodeclaims.lifecycle_steps import OWN_GROUP
+from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.wire import KubernetesObject
 
 WRITERS = 16

@@ -4,7 +4,7 @@ import msgspec
 
 from dra_binder.ports import Account, Draw
 from dra_builders.values import GPU_DRIVER, device, resource_slice
-from dra_operator.roles.binder.accounts import Accounts
+from dra_operator.roles.binder.view import Accounts
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult, DeviceRequestAllocationResult
 from dra_scheduling.model.ids import PoolKey

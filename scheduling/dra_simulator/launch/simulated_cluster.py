@@ -5,7 +5,7 @@ nodes are only planned, it stops at the moment that was asked for; where they co
 """
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Protocol
 
 from msgspec.structs import replace
@@ -30,14 +30,14 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.inventory import nominees_of
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.launch.made_up_provider import Arrival, Provider
-from dra_simulator.launch.terminating_pods import endings
+from dra_simulator.launch.simulated_provider import Arrival, Provider
 
 PLANS = PlanSettings(idle_seconds=0.5)
 """Files hold everything at once, so a batch is closed before any pod is tried for the second time."""
@@ -111,7 +111,7 @@ class _Reporter(SilentReporter):
         raise error
 
 
-class PlayedCluster:
+class SimulatedCluster:
     """The objects of some files with a scheduling loop, and what it has decided so far, by pod.
 
     `now` (RFC 3339) is the moment at which nodes are planned: the batch of all pods that are there is closed then.
@@ -218,3 +218,32 @@ class PlayedCluster:
 def nomination_of(outcome: Nominated) -> Nomination:
     """Return which host a pod waits for."""
     return Nomination(pod=outcome.pod, node_claim=outcome.node_claim, node=outcome.node)
+
+
+def endings(cluster: Cluster) -> tuple[ObjectChanged | ObjectRemoved, ...]:
+    """Return what happens when the pods that are being deleted are gone.
+
+    A claim that was made for such a pod goes, too. Of others they are no consumers any more, and one without consumers
+    gives its devices back.
+    """
+    leaving = tuple(pod for pod in cluster.placements.pods.values() if pod.metadata.is_deleting)
+    uids = frozenset(pod.metadata.uid for pod in leaving)
+    return (*map(ObjectRemoved, leaving), *(_end_of(claim, uids) for claim in _concerned(cluster, uids)))
+
+
+def _end_of(claim: ResourceClaim, uids: frozenset[str]) -> ObjectChanged | ObjectRemoved:
+    owner = claim.metadata.controller
+    return ObjectRemoved(claim) if owner is not None and owner.uid in uids else ObjectChanged(_without(claim, uids))
+
+
+def _concerned(cluster: Cluster, uids: frozenset[str]) -> Iterator[ResourceClaim]:
+    for claim in cluster.claims.values():
+        owner = claim.metadata.controller
+        if any(user.uid in uids for user in claim.status.reserved_for) or (owner is not None and owner.uid in uids):
+            yield claim
+
+
+def _without(claim: ResourceClaim, uids: frozenset[str]) -> ResourceClaim:
+    left = tuple(user for user in claim.status.reserved_for if user.uid not in uids)
+    status = replace(claim.status, reserved_for=left) if left else ResourceClaimStatus()
+    return replace(claim, status=status)

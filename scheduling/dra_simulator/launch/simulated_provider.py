@@ -27,8 +27,8 @@ from dra_scheduling.model.pods import (
 )
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
+from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.nodeclaims.launching import chosen
-from dra_scheduling.nodeclaims.lifecycle_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.identity import uid_of, with_uid
 from dra_simulator.replicas import DAEMON_TOLERATIONS, pinned
