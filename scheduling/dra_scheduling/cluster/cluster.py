@@ -5,6 +5,7 @@ what is decided but not yet visible is counted through `assume`.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager, nullcontext
 from typing import Any
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
@@ -153,6 +154,18 @@ class Cluster:
             self.inventory,
         )
         return Statement(parts)
+
+    @contextmanager
+    def without_nomination(self, pod: Pod) -> Iterator[None]:
+        """Let what is held for a nominated pod be free within the block, so that it is not in the pod's own way."""
+        plan = self.placements.plan_of(pod.metadata.uid)
+        # By trial, so that its devices start no cool-down.
+        with nullcontext() if self.journal.is_open else self.statement():
+            self.placements.set_plan(pod, None)
+            try:
+                yield
+            finally:
+                self.placements.set_plan(pod, plan)
 
     def forget_answers(self) -> None:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""

@@ -7,7 +7,7 @@ that a rollback costs what was done and nothing else. Who did not look meanwhile
 It stands beside the cluster and not in `state/`, because NodeClaims are part of it and the inventory is above that.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from enum import Enum, auto
 from types import TracebackType
 from typing import NamedTuple, Self, TypeVar
@@ -27,8 +27,8 @@ from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nomine
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Pod, claim_keys
-from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments, PlannedPlacement
@@ -74,12 +74,13 @@ class Checkpoint(NamedTuple):
 class StatementDecisions(msgspec.Struct, frozen=True, kw_only=True):
     """What a committed statement decided.
 
-    Assignments and NodeClaims count from now on. Evicted pods count until the API server shows that they are gone, so
-    that nothing of theirs is free in between.
+    Assignments, promises, allocations and NodeClaims count from now on. Evicted pods count until the API server shows
+    that they are gone, so that nothing of theirs is free in between.
     """
 
     evictions: tuple[Pod, ...] = ()
     assignments: tuple[Assignment, ...] = ()
+    promises: tuple[Promise, ...] = ()
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     node_claims: tuple[NodeClaim, ...] = ()
 
@@ -106,7 +107,7 @@ class Statement:
         self._evicted: dict[str, _Eviction] = {}
         self._originals: dict[ObjectKey, ResourceClaim] = {}
         self._allocated: dict[ObjectKey, AllocationResult] = {}
-        self._assumed: dict[str, Assignment] = {}
+        self._assumed: dict[str, Assignment | Promise] = {}
         self._opened: dict[str, NodeClaim] = {}
 
     def __enter__(self) -> Self:
@@ -185,11 +186,27 @@ class Statement:
 
     def assume(self, assignment: Assignment) -> None:
         """Count the pod as placed, with its devices."""
-        uid = assignment.pod.metadata.uid
-        before = self._placements.plan_of(uid)
-        self._note(self._assumed, uid, assignment)
-        self._journal.note(lambda: self._placements.set_plan(assignment.pod, before))
+        self._note(self._assumed, assignment.pod.metadata.uid, assignment)
         self._placements.assume(assignment)
+
+    def promise(self, assignment: Assignment, victims: Iterable[Pod]) -> None:
+        """Hold for a pod what the victims will free; it stays pending, nominated to the node.
+
+        This replaces an `assume` of the pod. A victim that is neither evicted by this statement nor terminating is a
+        `ValueError`, as is a pod that is bound or a node that is not there.
+        """
+        if assignment.node not in self._parts.nodes:
+            raise ValueError(f"there is no Node {assignment.node}")
+        if assignment.pod.spec.node_name:
+            raise ValueError(f"Pod {assignment.pod.key} is bound already")
+        going = {victim.metadata.uid: victim for victim in victims}
+        for uid, victim in going.items():
+            if uid not in self._evicted and not victim.metadata.is_deleting:
+                raise ValueError(f"Pod {victim.key} is neither evicted by this statement nor terminating")
+        claims = {claim.key for victim in going.values() for claim in self._claims_of(victim)}
+        promise = Promise(assignment=assignment, victims=tuple(going), victim_claims=tuple(sorted(claims)))
+        self._note(self._assumed, assignment.pod.metadata.uid, promise)
+        self._placements.promise(promise)
 
     def allocate(self, claim: ResourceClaim, allocation: AllocationResult) -> None:
         """Give devices to a claim before its first pod has a place."""
@@ -213,11 +230,20 @@ class Statement:
         self._journal.note(lambda: self._inventory.forget(name) if before is None else self._inventory.assume(before))
         self._inventory.assume(node_claim)
 
-    def nominate(self, pod: Pod, node_claim: str) -> None:
-        """Nominate the pod to a NodeClaim that is there or was opened, behind the pods that it names already."""
-        known = self._inventory.claims.get(node_claim)
+    def nominate(self, pod: Pod, host: Node | NodeClaim) -> None:
+        """Let the pod wait for a host that is there or was opened; any other is a `ValueError`.
+
+        A NodeClaim names it behind the pods that it names already. A node holds room and ports for it, but no devices,
+        until the pods that are evicted from it or terminating on it are gone.
+        """
+        if isinstance(host, Node):
+            terminating = (one for one in self._placements.pods_on(host.name) if one.metadata.is_deleting)
+            evicted = (one for one in self.evicted if one.spec.node_name == host.name)
+            self.promise(Assignment(pod=pod, node=host.name), (*terminating, *evicted))
+            return
+        known = self._inventory.claims.get(host.name)
         if known is None:
-            raise ValueError(f"there is no NodeClaim {node_claim}")
+            raise ValueError(f"there is no NodeClaim {host.name}")
         nominees = dict.fromkeys((*nominees_of(known), Nominee.of(pod)))
         annotations = {**known.metadata.annotations, NOMINATED_PODS: nominees_text(nominees)}
         self.open(replace(known, metadata=replace(known.metadata, annotations=annotations)))
@@ -233,9 +259,11 @@ class Statement:
 
     def commit(self) -> StatementDecisions:
         """Make the statement's decisions final, and return them."""
+        placed = [one for uid, one in self._assumed.items() if uid not in self._evicted]
         decided = StatementDecisions(
             evictions=self.evicted,
-            assignments=tuple(one for uid, one in self._assumed.items() if uid not in self._evicted),
+            assignments=tuple(one for one in placed if isinstance(one, Assignment)),
+            promises=tuple(self._without_restored(one) for one in placed if isinstance(one, Promise)),
             allocations=tuple(self._allocated.items()),
             node_claims=tuple(self._opened.values()),
         )
@@ -244,7 +272,16 @@ class Statement:
             self._inventory.assume(claim)
         for assignment in decided.assignments:
             self._placements.assume(assignment)
+        for promise in decided.promises:
+            self._placements.promise(promise)
+        for key, allocation in decided.allocations:
+            self._claims.assume(key, allocation)
         return decided
+
+    def _without_restored(self, promise: Promise) -> Promise:
+        """Return the promise without victims that were put back after it was made: they would be waited for forever."""
+        going = (uid for uid in promise.victims if uid in self._evicted or self._placements.is_terminating(uid))
+        return replace(promise, victims=tuple(going))
 
     def _end(self) -> None:
         if self._start is not None:

@@ -28,12 +28,22 @@ from dra_scheduling.model.bindrequests import (
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Assignment, CycleResult, Outcome, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.state.assignments import (
+    Assignment,
+    CycleResult,
+    Outcome,
+    OutOfBudget,
+    Promise,
+    Unschedulable,
+    Waiting,
+)
 
 POD_STEPS = 5 * DEFAULT_BUDGET
 """Search steps for one pod over all nodes; a node that looks like one that was searched costs none."""
 NewBudget = Callable[[], SearchBudget]
 """Called when a pod's turn comes."""
+RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES
+"""What the end of a pod, or of a nomination, may free."""
 SELECTED_NODE_LABEL = "selected-node"
 REGULAR = "Regular"
 DEFAULT_BACKOFF_LIMIT = 3
@@ -94,17 +104,47 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
 
 def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget) -> tuple[Outcome, int]:
     """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took."""
+    promise = cluster.placements.promise_of(pod.metadata.uid)
+    outcome, steps = (
+        _decide(cluster, pod, budget) if promise is None else _decide_nominated(cluster, pod, promise, budget)
+    )
+    if isinstance(outcome, Assignment):
+        # One step needs no statement of its own; inside an open one it is in the journal (docs/design.md).
+        cluster.assume(outcome)
+    return outcome, steps
+
+
+def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: SearchBudget) -> tuple[Outcome, int]:
+    """Decide about a nominated pod. It loses its nomination if it fits nowhere although its victims are gone."""
+    node = promise.assignment.node
+    with cluster.without_nomination(pod):
+        outcome, steps = _decide(cluster, pod, budget, (node,))
+    if not isinstance(outcome, Unschedulable):
+        return outcome, steps
+    if node in cluster.nodes and cluster.placements.awaits_victims(promise):
+        message = f"nominated to node {node}, waiting for terminating pods to release their resources"
+        return _waiting(pod, Refusal(reason="WaitingForVictims", message=message, wake=outcome.wake | RELEASED)), steps
+    cluster.forget(pod.metadata.uid)
+    return outcome, steps
+
+
+def _decide(cluster: Cluster, pod: Pod, budget: SearchBudget, nominated: tuple[str, ...] = ()) -> tuple[Outcome, int]:
     resolved = usable_claims(cluster, pod)
     if isinstance(resolved, Refusal):
         return _waiting(pod, resolved), 0
     pod_class = class_of(cluster, pod, resolved)
     if isinstance(pod_class, Refusal):
         return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
-    return _place(cluster, pod, resolved, pod_class, budget)
+    return _place(cluster, pod, resolved, pod_class, budget, nominated)
 
 
 def _place(
-    cluster: Cluster, pod: Pod, resolved: ResolvedClaims, pod_class: PodClass, budget: SearchBudget
+    cluster: Cluster,
+    pod: Pod,
+    resolved: ResolvedClaims,
+    pod_class: PodClass,
+    budget: SearchBudget,
+    nominated: tuple[str, ...],
 ) -> tuple[Outcome, int]:
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
     evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
@@ -112,7 +152,7 @@ def _place(
     # What was found in time is not to be lost for the time that it takes to make sure of it.
     evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
-    own = (state.node.name for _, state in cluster.nodes_made_for(pod))
+    own = nominated or (state.node.name for _, state in cluster.nodes_made_for(pod))
     best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
     best = best or ranking.best(cluster.changes, evaluator.evaluate)
     if best is None:
@@ -125,7 +165,6 @@ def _place(
         msg = f"node {best} was found to fit {pod.key} and then refused it"
         raise TypeError(msg)
     assignment = _with_node_resources(cluster, _assignment(pod, best, resolved, placement))
-    cluster.assume(assignment)
     return assignment, evaluator.steps
 
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import POD_STEPS, allocate
+from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, allocate
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (
@@ -83,6 +83,10 @@ class Scheduler:
             self.cluster.apply(value)
         for assignment in known.assignments:
             self.cluster.assume(assignment)
+        for promise in known.promises:
+            self.cluster.placements.promise(promise)
+        for key, allocation in known.allocations:
+            self.cluster.claims.assume(key, allocation)
         for claim in known.node_claims:
             self.cluster.inventory.assume(claim)
         self._cooldown.restart(known.cooldown)
@@ -94,6 +98,7 @@ class Scheduler:
         self._late: list[tuple[Event, float]] = []
         self._refused: dict[str, Unschedulable] = {}
         self._has_looked = False
+        self._is_promise_ended = False
         self._openings = self.cluster.changes.openings
 
     def observe(self, event: Event, now: float) -> None:
@@ -167,6 +172,8 @@ class Scheduler:
             disrupt=self._disruptor.state if self._disruptor is not None else None,
             cooldown=self._cooldown.state,
             assignments=self.cluster.placements.assumed(),
+            promises=self.cluster.placements.promised(),
+            allocations=self.cluster.claims.assumed(),
             node_claims=self.cluster.inventory.assumed(),
         )
 
@@ -235,7 +242,11 @@ class Scheduler:
         self._pods.queue.wake(change, now, *(each for each in (known, value) if isinstance(each, ResourceClaim)))
 
     def _let_in(self, now: float) -> None:
-        """Let pods try again that were kept out of groups of nodes which a decision about others has opened."""
+        """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
+        if self._is_promise_ended and self._plan is None:
+            self._is_promise_ended = False
+            self._refused.clear()
+            self._pods.queue.wake(RELEASED, now)
         openings = self.cluster.changes.openings
         if openings != self._openings and self._plan is None:
             self._openings = openings
@@ -331,6 +342,7 @@ class Scheduler:
         """Return what the nodes say to the pod, None after a defect, and the steps that this took."""
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+        promise = self.cluster.placements.promise_of(pod.metadata.uid)
         try:
             outcome, steps = allocate(self.cluster, pod, budget)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this pod alone
@@ -338,6 +350,9 @@ class Scheduler:
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return None, 0
+        finally:
+            if promise is not None and self.cluster.placements.promise_of(pod.metadata.uid) is None:
+                self._is_promise_ended = True
         self._reporter.allocated(outcome, steps)
         return outcome, steps
 

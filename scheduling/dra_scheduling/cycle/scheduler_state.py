@@ -8,9 +8,10 @@ from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision import ProvisionState
 from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.assignments import Assignment, Promise
 
 CYCLE_PODS = 100
 
@@ -41,6 +42,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     disrupt: DisruptState | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     assignments: tuple[Assignment, ...] = ()
+    promises: tuple[Promise, ...] = ()
+    allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     node_claims: tuple[NodeClaim, ...] = ()
 
 

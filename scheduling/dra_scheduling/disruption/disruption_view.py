@@ -25,7 +25,7 @@ from dra_scheduling.template_devices import Replanning
 class DisruptionView:
     """Who is on each node, who uses each claim, and which nodes take pods of a pod class."""
 
-    __slots__ = ("_claims", "_held", "_orders", "_pods", "_ready", "cluster", "limits", "prices", "situation")
+    __slots__ = ("_claims", "_held", "_orders", "_ready", "cluster", "limits", "prices", "situation")
 
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
@@ -33,7 +33,6 @@ class DisruptionView:
         self.limits = Limits(cluster)
         self.prices = Prices(cluster.inventory)
         self._held = held_nodes(cluster)
-        self._pods = {pod.metadata.uid: pod for pod in cluster.placements.pods.values()}
         self._claims: dict[str, list[ResourceClaim]] = {}
         for claim in cluster.claims.values():
             for user in claim.status.reserved_for:
@@ -44,9 +43,7 @@ class DisruptionView:
 
     def pods_on(self, node: str) -> tuple[Pod, ...]:
         """Return the pods that take room on a node, those that are just being bound to it included."""
-        state = self.cluster.nodes.get(node)
-        found = (self._pods.get(uid) for uid in state.charges) if state is not None else ()
-        return tuple(sorted((pod for pod in found if pod is not None), key=lambda pod: pod.rank))
+        return self.cluster.placements.pods_on(node) if node in self.cluster.nodes else ()
 
     def held_by_others(self, node: str) -> str:
         """Return in words what devices of the node are in use elsewhere than on it, empty if none are."""

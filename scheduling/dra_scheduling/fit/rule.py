@@ -56,6 +56,10 @@ class Host(Protocol):
 class RuleView(Protocol):
     """What rules that look across nodes read of the cluster."""
 
+    @property
+    def without_nominated(self) -> "RuleView | None":
+        """The view whose indexes leave nominated pods out, None in that view itself. Rules need not ask for it."""
+
     def index_of(self, rule: "Rule[Any]") -> PodIndex | None:
         """Return what the rule keeps of the pods that have a place in this cluster: what its `index` returned."""
 

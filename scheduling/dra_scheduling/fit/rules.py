@@ -21,7 +21,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.domains import Domains, NodeLabels
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.pod_indexes import PodIndex, PodIndexes
+from dra_scheduling.state.pod_indexes import Layer, PodIndex, PodIndexes
 
 NODE_RULES: tuple[Rule[Any], ...] = (
     NodeInitialized(),
@@ -58,11 +58,24 @@ class BareNode(msgspec.Struct):
 class IndexedCluster:
     """The view of a cluster that rules have; each of them has one index of its pods there."""
 
-    __slots__ = ("_changes", "_indexes", "_labels", "_pods")
+    __slots__ = ("_changes", "_indexes", "_labels", "_layer", "_pods", "without_nominated")
 
-    def __init__(self, rules: Iterable[Rule[Any]], pods: PodIndexes, labels: NodeLabels, changes: ChangeLog) -> None:
+    def __init__(
+        self,
+        rules: tuple[Rule[Any], ...],
+        pods: PodIndexes,
+        labels: NodeLabels,
+        changes: ChangeLog,
+        layer: Layer = Layer.WITH_NOMINATED,
+    ) -> None:
         self._pods, self._labels, self._changes = pods, labels, changes
         self._indexes: dict[str, PodIndex | None] = {}
+        self._layer = layer
+        self.without_nominated: IndexedCluster | None = None
+        if layer is Layer.WITH_NOMINATED:
+            # What a monotone rule takes with more pods it takes with fewer.
+            twice = tuple(rule for rule in rules if not rule.monotone)
+            self.without_nominated = IndexedCluster(twice, pods, labels, changes, Layer.WITHOUT_NOMINATED)
         for rule in rules:
             self.index_of(rule)
 
@@ -71,7 +84,7 @@ class IndexedCluster:
         if rule.name not in self._indexes:
             index = self._indexes[rule.name] = rule.index(self)
             if index is not None:
-                self._pods.add(index)
+                self._pods.add(index, self._layer)
         return self._indexes[rule.name]
 
     def domains(self, key: str, missing: Refusal | None = None) -> Domains:
@@ -101,8 +114,17 @@ DEFAULT_RULEBOOK = Rulebook()
 
 def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_VIEW) -> tuple[Check, ...]:
     """Return what those of the rules prepared that have something to ask for such pods."""
-    asked = ((rule, rule.prepare(wanted, view)) for rule in rules)
+    asked = ((rule, _prepare_both_layers(rule, wanted, view)) for rule in rules)
     return tuple(Check(rule, prepared) for rule, prepared in asked if prepared is not None)
+
+
+def _prepare_both_layers(rule: Rule[Any], wanted: Wanted, view: RuleView) -> object:
+    """Return what the rule prepares, its domains open only where they are so with and without nominated pods."""
+    prepared = rule.prepare(wanted, view)
+    domains = None if prepared is None or rule.monotone else rule.domains(prepared)
+    if domains is not None and view.without_nominated is not None:
+        domains.without_nominated = rule.domains(rule.prepare(wanted, view.without_nominated))
+    return prepared
 
 
 def refusals(checks: Iterable[Check], host: Host) -> Iterator[Refusal]:

@@ -22,6 +22,17 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
 
 
+class Promise(msgspec.Struct, frozen=True, kw_only=True):
+    """A pending pod is nominated to a node: no other pod gets the room, ports and devices of its `assignment`.
+
+    `victims` are the uids of the pods that have to go first, `victim_claims` the claims that these use.
+    """
+
+    assignment: Assignment
+    victims: tuple[str, ...] = ()
+    victim_claims: tuple[ObjectKey, ...] = ()
+
+
 class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     """No node takes the pod: one line for people, the folded reasons for scripts, and what change could help."""
 

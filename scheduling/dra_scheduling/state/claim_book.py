@@ -16,17 +16,22 @@ from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 
+NO_POD = ""
+"""Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
+
 
 class Intent(NamedTuple):
     """An allocation that a BindRequest or plan of one pod gives to a claim; without a key it is the special claim.
 
-    Without a `claim_uid` any claim of that name is meant.
+    Without a `claim_uid` any claim of that name is meant. A promised allocation holds its devices but is not the
+    claim's yet: victims may still have them, so no other consumer may be bound with it.
     """
 
     entry: str
     claim: ObjectKey | None
     allocation: AllocationResult
     claim_uid: str = ""
+    is_promised: bool = False
 
 
 class _ClaimState(NamedTuple):
@@ -48,12 +53,13 @@ class _ClaimState(NamedTuple):
 class ClaimBook:
     """Claims by name, the special claims by pod, and allocations that the API server does not show yet."""
 
-    __slots__ = ("_changes", "_claims", "_intents", "_ledger", "_pools", "_special")
+    __slots__ = ("_assumed", "_changes", "_claims", "_intents", "_ledger", "_pools", "_special")
 
     def __init__(self, ledger: Ledger, pools: PoolIndex, changes: ChangeLog) -> None:
         self._claims: dict[ObjectKey, ResourceClaim] = {}
         self._special: dict[str, set[ObjectKey]] = {}
         self._intents: dict[ObjectKey, dict[tuple[str, str], Intent]] = {}
+        self._assumed: dict[ObjectKey, AllocationResult] = {}
         self._ledger = ledger
         self._pools = pools
         self._changes = changes
@@ -72,7 +78,7 @@ class ClaimBook:
 
     def intended_consumers(self, key: ObjectKey) -> frozenset[str]:
         """Return the uids of the pods that are about to become consumers of the claim."""
-        return frozenset(pod_uid for pod_uid, _ in self._intents_for(key))
+        return frozenset(pod_uid for pod_uid, _ in self._intents_for(key) if pod_uid != NO_POD)
 
     def special_claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the special claims that exist for exactly this pod, by name."""
@@ -94,6 +100,10 @@ class ClaimBook:
             self._special.setdefault(owner, set()).add(claim.key)
         freed += self.hold(_claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
         change = ClusterEvent.NOTHING if self._state_of(claim.key) == state else ClusterEvent.CLAIMS
+        is_replaced = before is not None and before.metadata.uid != claim.metadata.uid
+        # A status that a statement tries out does not come from the API server.
+        if (is_replaced or claim.status.allocation is not None) and not self._changes.journal.is_open:
+            change |= self.forget(claim.key)
         return change | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def remove(self, key: ObjectKey) -> ClusterEvent:
@@ -102,9 +112,25 @@ class ClaimBook:
         if claim is None:
             return ClusterEvent.NOTHING
         self._disown(claim)
-        return ClusterEvent.CLAIMS | (
-            ClusterEvent.DEVICES if self._release(_claim_source(claim)) else ClusterEvent.NOTHING
-        )
+        freed = self._release(_claim_source(claim))
+        return ClusterEvent.CLAIMS | self.forget(key) | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
+
+    def assume(self, key: ObjectKey, allocation: AllocationResult) -> None:
+        """Count an allocation of a claim without consumers until the API server shows one, or until `forget`."""
+        self._note_assumed(key)
+        self._assumed[key] = allocation
+        self.intend(NO_POD, [Intent(NO_POD, key, allocation)])
+
+    def assumed(self) -> tuple[tuple[ObjectKey, AllocationResult], ...]:
+        """Return the allocations that `assume` counts, by claim."""
+        return tuple(self._assumed.items())
+
+    def forget(self, key: ObjectKey) -> ClusterEvent:
+        """Take back what `assume` counted; return what pods that could help."""
+        if key not in self._assumed:
+            return ClusterEvent.NOTHING
+        self._note_assumed(key)
+        return self.withdraw(NO_POD, [Intent(NO_POD, key, self._assumed.pop(key))])
 
     def intend(self, pod_uid: str, intents: Collection[Intent]) -> ClusterEvent:
         """Hold what a BindRequest or plan of the pod gives away, until `withdraw`; return what pods that could help."""
@@ -144,16 +170,21 @@ class ClaimBook:
                 self._pools.teach(key, ledger)
         else:
             ledger.release(source)
-        freed = [device for device in before.devices if not ledger.is_taken(device)]
+        # A device that is promised stays taken, but the pod that it is promised to has to hear of this.
+        freed = [device for device in before.devices if before.holder not in ledger.holders(device)]
         freed += [share.device for share in before.shares if not ledger.has_share(before.holder, share)]
         self._note(freed, taken)
         return freed
+
+    def _note_assumed(self, key: ObjectKey) -> None:
+        before = self._assumed.get(key)
+        self._changes.journal.note(lambda: self.forget(key) if before is None else self.assume(key, before))
 
     def _intents_for(self, key: ObjectKey) -> Iterator[tuple[str, Intent]]:
         """Yield what is on its way to the claim, with the pod: another claim that had this name gets nothing more."""
         claim = self._claims.get(key)
         for (pod_uid, _), intent in self._intents.get(key, {}).items():
-            if claim is None or intent.claim_uid in {"", claim.metadata.uid}:
+            if not intent.is_promised and (claim is None or intent.claim_uid in {"", claim.metadata.uid}):
                 yield pod_uid, intent
 
     def _prospects(self, intents: Iterable[Intent]) -> list[object]:

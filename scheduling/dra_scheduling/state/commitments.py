@@ -3,6 +3,8 @@
 All three say the same thing about a pod, one after the other: the plan exists in memory first, then the BindRequest is
 seen, then the bound pod. One function derives the present commitment from them, so that nothing is counted twice and
 nothing is free in between.
+
+A nominated pod takes room and devices in the same way, but stays pending. Every change of a plan is in the journal.
 """
 
 import msgspec
@@ -16,7 +18,7 @@ from dra_scheduling.model.bindrequests import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
-from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook, Intent
 from dra_scheduling.state.node_state import NodeState, PodCharge, charge_of
@@ -32,6 +34,7 @@ class Commitment(msgspec.Struct, frozen=True):
     node: str
     charge: PodCharge
     intents: tuple[Intent, ...]
+    is_nominated: bool = False
 
 
 class PlannedPlacement(msgspec.Struct, frozen=True):
@@ -39,6 +42,8 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
 
     assignment: Assignment
     seen: BindRequest | None
+    promise: Promise | None = None
+    """Set if the pod is only nominated."""
 
     def is_followed_by(self, request: BindRequest) -> bool:
         """Whether this state of the pod's BindRequest cannot be older than the decision."""
@@ -102,8 +107,19 @@ class Commitments:
         return change
 
     def is_committed(self, key: ObjectKey) -> bool:
-        """Whether the pod has a place already."""
-        return key in self._commitments
+        """Whether the pod has a place already; a nomination is none."""
+        commitment = self._commitments.get(key)
+        return commitment is not None and not commitment.is_nominated
+
+    def is_terminating(self, pod_uid: str) -> bool:
+        """Whether the pod takes room and is being deleted."""
+        key = self._key_of.get(pod_uid)
+        return key is not None and self.pods[key].metadata.is_deleting
+
+    def pods_on(self, node: str) -> tuple[Pod, ...]:
+        """Return the pods that take room on a node, bound or not, in scheduling order."""
+        pods = (self.pods[self._key_of[uid]] for uid in self._by_node.get(node, ()))
+        return tuple(sorted(pods, key=lambda pod: pod.rank))
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""
@@ -111,6 +127,8 @@ class Commitments:
         self.pods[pod.key] = pod
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self._plans.pop(before.metadata.uid, None)
+        if (pod.spec.node_name or pod.metadata.is_deleting) and self.promise_of(pod.metadata.uid) is not None:
+            del self._plans[pod.metadata.uid]
         return self._settle(pod.key)
 
     def remove_pod(self, key: ObjectKey) -> ClusterEvent:
@@ -148,35 +166,65 @@ class Commitments:
     def assume(self, assignment: Assignment) -> None:
         """Count a decision from now on."""
         pod = assignment.pod
-        request = self._requests.get(pod.key, {}).get(pod.key)
-        self._plans[pod.metadata.uid] = PlannedPlacement(assignment, request)
-        self._settle(pod.key)
+        self.set_plan(pod, PlannedPlacement(assignment, self._own_request(pod)))
+
+    def promise(self, promise: Promise) -> None:
+        """Count a nomination until its pod is assumed, bound, deleted or forgotten."""
+        pod = promise.assignment.pod
+        self.set_plan(pod, PlannedPlacement(promise.assignment, self._own_request(pod), promise))
+
+    def promise_of(self, pod_uid: str) -> Promise | None:
+        """Return what is held for the pod, if it is nominated to a node."""
+        plan = self._plans.get(pod_uid)
+        return None if plan is None else plan.promise
+
+    def promised(self) -> tuple[Promise, ...]:
+        """Return all nominations to nodes."""
+        return tuple(plan.promise for plan in self._plans.values() if plan.promise is not None)
+
+    def awaits_victims(self, promise: Promise) -> bool:
+        """Whether a victim still has its room, or a claim that only victims used still has its devices."""
+        claims = (claim.status for key in promise.victim_claims if (claim := self._claims.get(key)) is not None)
+        return any(uid in self._key_of for uid in promise.victims) or any(
+            status.allocation is not None and all(user.uid in promise.victims for user in status.reserved_for)
+            for status in claims
+        )
 
     def plan_of(self, pod_uid: str) -> PlannedPlacement | None:
         """Return the decision about the pod that the API does not show yet."""
         return self._plans.get(pod_uid)
 
-    def set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> None:
-        """Count this decision about the pod, and no other."""
+    def set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> ClusterEvent:
+        """Count this decision about the pod, and no other; return what kind of pending pods this could help."""
+        journal = self._changes.journal
+        if journal.is_open:
+            before = self._plans.get(pod.metadata.uid)
+            journal.note(lambda: self._set_plan(pod, before))
+        return self._set_plan(pod, plan)
+
+    def put(self, pod: Pod, plan: PlannedPlacement | None) -> None:
+        """Let the pod be as it is here, with this decision about it. The caller notes the inverse."""
+        self.pods[pod.key] = pod
+        self._set_plan(pod, plan)
+
+    def assumed(self) -> tuple[Assignment, ...]:
+        """Return the placements that the API does not show yet."""
+        return tuple(plan.assignment for plan in self._plans.values() if plan.promise is None)
+
+    def forget(self, pod_uid: str) -> ClusterEvent:
+        """Count a placement or nomination no longer."""
+        plan = self._plans.get(pod_uid)
+        return ClusterEvent.NOTHING if plan is None else self.set_plan(plan.assignment.pod, None)
+
+    def _own_request(self, pod: Pod) -> BindRequest | None:
+        return self._requests.get(pod.key, {}).get(pod.key)
+
+    def _set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> ClusterEvent:
         if plan is None:
             self._plans.pop(pod.metadata.uid, None)
         else:
             self._plans[pod.metadata.uid] = plan
-        self._settle(pod.key)
-
-    def put(self, pod: Pod, plan: PlannedPlacement | None) -> None:
-        """Let the pod be as it is here, with this decision about it."""
-        self.pods[pod.key] = pod
-        self.set_plan(pod, plan)
-
-    def assumed(self) -> tuple[Assignment, ...]:
-        """Return the decisions that the API does not show yet."""
-        return tuple(plan.assignment for plan in self._plans.values())
-
-    def forget(self, pod_uid: str) -> ClusterEvent:
-        """Count a decision no longer: it could not be written down."""
-        plan = self._plans.pop(pod_uid, None)
-        return ClusterEvent.NOTHING if plan is None else self._settle(plan.assignment.pod.key)
+        return self._settle(pod.key)
 
     def _settle(self, key: ObjectKey) -> ClusterEvent:
         change = self._commit(key)
@@ -186,8 +234,9 @@ class Commitments:
         """Let rules count the pod where it is by now."""
         commitment = self._commitments.get(key)
         state = self._nodes.get(commitment.node) if commitment is not None else None
-        placed = PlacedPod(self.pods[key], state.node.metadata.labels) if state is not None else None
-        return self.indexes.settle(key, placed)
+        if commitment is None or state is None:
+            return self.indexes.settle(key, None)
+        return self.indexes.settle(key, PlacedPod(self.pods[key], state.node.metadata.labels, commitment.is_nominated))
 
     def _commit(self, key: ObjectKey) -> ClusterEvent:
         before, now = self._commitments.get(key), self._commitment(key)
@@ -237,7 +286,10 @@ class Commitments:
         node = pod.spec.node_name
         intents: tuple[Intent, ...] = ()
         of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
-        if plan is not None:
+        if plan is not None and plan.promise is not None:
+            if not node and not requests:
+                return _nominated(pod, plan.assignment)
+        elif plan is not None:
             of_claims = of_claims or plan.assignment.of_node
             node = node or plan.assignment.node
             intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
@@ -258,6 +310,11 @@ class Commitments:
         requests = self._requests.get(pod.key, {}).values()
         living = [request for request in requests if _is_for(request, pod) and request.phase != FAILED]
         return sorted(living, key=lambda request: (request.key != pod.key, request.key))
+
+
+def _nominated(pod: Pod, assignment: Assignment) -> Commitment:
+    intents = tuple(one._replace(is_promised=True) for one in _intents(pod, assignment.claims, assignment.extended))
+    return Commitment(pod.metadata.uid, assignment.node, charge_of(pod, assignment.of_node), intents, is_nominated=True)
 
 
 def _room(commitment: Commitment) -> tuple[str, str, PodCharge]:

@@ -57,7 +57,7 @@ class Domains:
     `missing` is what is held against nodes without the label, None if they are open.
     """
 
-    __slots__ = ("__weakref__", "_changes", "_closed", "_nodes", "key", "missing")
+    __slots__ = ("__weakref__", "_changes", "_closed", "_nodes", "key", "missing", "without_nominated")
 
     def __init__(self, key: str, nodes: NodeLabels, changes: ChangeLog, missing: Refusal | None = None) -> None:
         self.key = key
@@ -65,6 +65,8 @@ class Domains:
         self._nodes = nodes
         self._changes = changes
         self._closed = OPEN
+        self.without_nominated: Domains | None = None
+        """The same rule's answer if nominated pods never come. A value has to be open in both."""
 
     @property
     def values(self) -> Mapping[str, AbstractSet[str]]:
@@ -83,15 +85,18 @@ class Domains:
     def refusal(self, labels: Mapping[str, str]) -> Refusal | None:
         """Return what is held against a node with these labels."""
         value = labels.get(self.key)
-        return self.missing if value is None else self._closed.get(value)
+        return self.missing if value is None else self.refusal_of(value)
 
     def refusal_of(self, value: str) -> Refusal | None:
         """Return why nodes with this value are closed."""
-        return self._closed.get(value)
+        refusal = self._closed.get(value)
+        if refusal is None and self.without_nominated is not None:
+            return self.without_nominated.refusal_of(value)
+        return refusal
 
     def nodes_of(self, changes: Iterable[DomainChange]) -> frozenset[str]:
         """Return the nodes that are judged otherwise after these changes."""
-        values = {one.value for one in changes if one.domains is self}
+        values = {one.value for one in changes if one.domains is self or one.domains is self.without_nominated}
         return frozenset().union(*(self._nodes.nodes_with(self.key, value) for value in values))
 
 

@@ -6,6 +6,7 @@ whatever the cause was: a bound pod, a BindRequest, a decision of this process, 
 """
 
 from collections.abc import Mapping
+from enum import Enum, auto
 from typing import NamedTuple, Protocol
 
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -14,6 +15,13 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 
 Labels = Mapping[str, str]
+
+
+class Layer(Enum):
+    """Which pods an index counts: the two passes of kube-scheduler's `RunFilterPluginsWithNominatedPods`."""
+
+    WITH_NOMINATED = auto()
+    WITHOUT_NOMINATED = auto()
 
 
 class PodIndex(Protocol):
@@ -37,12 +45,17 @@ class PlacedPod(NamedTuple):
 
     pod: Pod
     labels: Labels
+    is_nominated: bool = False
+
+    def is_in(self, layer: Layer) -> bool:
+        """Whether indexes of the layer count it."""
+        return not self.is_nominated or layer is Layer.WITH_NOMINATED
 
     @property
     def read(self) -> object:
         """What rules may read of it; the rest of a pod never changes, or is nobody's business."""
         meta = self.pod.metadata
-        return meta.uid, meta.labels, meta.is_deleting, self.labels
+        return meta.uid, meta.labels, meta.is_deleting, self.labels, self.is_nominated
 
 
 class PodIndexes:
@@ -52,15 +65,15 @@ class PodIndexes:
 
     def __init__(self, changes: ChangeLog) -> None:
         self._changes = changes
-        self._indexes: tuple[PodIndex, ...] = ()
+        self._indexes: tuple[tuple[PodIndex, Layer], ...] = ()
         self._placed: dict[ObjectKey, PlacedPod] = {}
 
     def __bool__(self) -> bool:
         return bool(self._indexes)
 
-    def add(self, index: PodIndex) -> None:
+    def add(self, index: PodIndex, layer: Layer) -> None:
         """Keep this index, too, from now on; no pod may have a place yet."""
-        self._indexes = (*self._indexes, index)
+        self._indexes = (*self._indexes, (index, layer))
 
     def settle(self, key: ObjectKey, placed: PlacedPod | None) -> ClusterEvent:
         """Count the pod of this name like this, or not at all; return what kind of pending pods that could help."""
@@ -69,10 +82,10 @@ class PodIndexes:
             return ClusterEvent.NOTHING
         self._changes.journal.note(lambda: self.settle(key, before))
         openings = self._changes.openings
-        for index in self._indexes:
-            if before is not None:
+        for index, layer in self._indexes:
+            if before is not None and before.is_in(layer):
                 index.release(before.pod, before.labels)
-            if placed is not None:
+            if placed is not None and placed.is_in(layer):
                 index.reserve(placed.pod, placed.labels)
             index.update_domains()
         if placed is None:
@@ -84,6 +97,6 @@ class PodIndexes:
     def nodes_changed(self) -> ClusterEvent:
         """Let all be judged anew, because there are other nodes, or with other labels; return what this could help."""
         openings = self._changes.openings
-        for index in self._indexes:
+        for index, _ in self._indexes:
             index.update_all_domains()
         return ClusterEvent.NOTHING if openings == self._changes.openings else ClusterEvent.DOMAINS

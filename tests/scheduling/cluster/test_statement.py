@@ -83,8 +83,8 @@ def test_what_a_statement_commits_counts_and_its_victims_count_until_they_are_go
 def test_a_nominated_pod_stands_behind_those_that_the_nodeclaim_names_already() -> None:
     cluster = full()
     with cluster.statement() as trial:
-        trial.nominate(named(cluster, "runs-0"), "claim-n0")
-        trial.nominate(named(cluster, "waits"), "claim-n0")
+        trial.nominate(named(cluster, "runs-0"), cluster.inventory.claims["claim-n0"])
+        trial.nominate(named(cluster, "waits"), cluster.inventory.claims["claim-n0"])
         named_now = [one.key.name for one in nominees_of(cluster.inventory.claims["claim-n0"])]
         assert named_now == ["runs-0", "waits"]
     assert nominees_of(cluster.inventory.claims["claim-n0"]) == ()
@@ -98,7 +98,7 @@ def test_a_rollback_costs_what_was_done_however_large_the_cluster_is(nodes: int)
         trial.evict(named(cluster, "runs-0"), EvictedAs.GONE)
         (found,) = placed(cluster)
         trial.assume(found)
-    assert cluster.journal.undone == 13
+    assert cluster.journal.undone == 15
     assert cluster.changes.end == end
 
 
@@ -123,7 +123,7 @@ def test_a_checkpoint_of_undone_history_is_refused() -> None:
 
 def test_a_trial_that_fails_is_undone_too() -> None:
     cluster = full()
-    with pytest.raises(ValueError, match="there is no NodeClaim other"):
+    with pytest.raises(ValueError, match="there is no NodeClaim claim-n1"):
         nominate_in_vain(cluster)
     assert cluster.pod(ObjectKey("default", "runs-0")) is not None
     assert placed(cluster) == []
@@ -132,7 +132,7 @@ def test_a_trial_that_fails_is_undone_too() -> None:
 def nominate_in_vain(cluster: Cluster) -> None:
     with cluster.statement() as trial:
         trial.evict(named(cluster, "runs-0"), EvictedAs.GONE)
-        trial.nominate(named(cluster, "waits"), "other")
+        trial.nominate(named(cluster, "waits"), full(2).inventory.claims["claim-n1"])
 
 
 def test_only_what_a_statement_evicted_can_be_restored() -> None:
@@ -220,9 +220,12 @@ def decide_and_assume(cluster: Cluster, trial: Statement) -> None:
 COSTS: dict[str, tuple[int, Callable[[Cluster, Statement], object]]] = {
     "terminating": (2, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.TERMINATING)),
     "gone": (5, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.GONE)),
-    "decide and assume": (7, decide_and_assume),
+    "decide and assume": (9, decide_and_assume),
     "close": (1, lambda _, trial: trial.close("n0")),
-    "nominate": (2, lambda cluster, trial: trial.nominate(named(cluster, "waits"), "claim-n0")),
+    "nominate": (
+        2,
+        lambda cluster, trial: trial.nominate(named(cluster, "waits"), cluster.inventory.claims["claim-n0"]),
+    ),
 }
 
 

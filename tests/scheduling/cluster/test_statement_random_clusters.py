@@ -4,10 +4,19 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dra_cases.random_clusters import living_cluster
-from dra_cases.trials import Operation, answers_of, carry_out, operations, state_of
-from dra_scheduling.basics.reasons import Refusal
+from dra_cases.trials import (
+    OPERATIONS,
+    Operation,
+    answers_of,
+    carry_out,
+    events_of_emptying,
+    nodes_for,
+    operations,
+    state_of,
+)
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.disruption import simulate_without
 from dra_scheduling.provisioning import plan
 
 seeds = st.integers(0, 10_000)
@@ -15,14 +24,8 @@ seeds = st.integers(0, 10_000)
 
 def orders_of(cluster: Cluster) -> dict[str, list[str]]:
     """Return the nodes that take each pending pod, the best first, as the kept answers have it."""
-    found = {}
-    for pod in cluster.pending():
-        resolved = usable_claims(cluster, pod)
-        pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
-        if not isinstance(pod_class, Refusal):
-            with cluster.statement() as asking:
-                found[pod.metadata.name] = list(asking.evaluate(pod_class))
-    return found
+    with cluster.statement() as asking:
+        return {pod.metadata.name: nodes_for(cluster, asking, pod) for pod in cluster.pending()}
 
 
 def seen_of(cluster: Cluster) -> tuple[object, ...]:
@@ -48,6 +51,7 @@ def test_a_statement_that_is_left_leaves_the_cluster_as_a_fresh_one(
     assert seen_of(cluster) == seen_of(living_cluster(seed))
     cluster.forget_answers()
     assert seen_of(cluster) == seen_of(living_cluster(seed))
+    assert events_of_emptying(cluster) == events_of_emptying(living_cluster(seed))
 
 
 @settings(max_examples=60, deadline=None)
@@ -68,3 +72,26 @@ def test_a_rollback_leaves_what_was_done_before_its_checkpoint(
             assert state_of(cluster) == before
             assert answers_of(cluster) == answers
     assert seen_of(cluster) == seen_of(living_cluster(seed))
+
+
+@settings(max_examples=40, deadline=None)
+@given(seeds, operations, operations)
+def test_what_was_committed_outlasts_later_trials(seed: int, kept: list[Operation], done: list[Operation]) -> None:
+    cluster, untouched = living_cluster(seed), living_cluster(seed)
+    for each in (cluster, untouched):
+        with each.statement() as statement:
+            for one in kept:
+                carry_out(each, statement, one)
+            statement.commit()
+    with cluster.statement() as statement:
+        for one in done:
+            carry_out(cluster, statement, one)
+    for node in sorted(cluster.nodes):
+        simulate_without(cluster, [node])
+    assert seen_of(cluster) == seen_of(untouched)
+    assert events_of_emptying(cluster) == events_of_emptying(untouched)
+
+
+def test_every_operation_of_a_statement_is_drawn() -> None:
+    methods = {name for name, value in vars(Statement).items() if callable(value) and not name.startswith("_")}
+    assert methods - OPERATIONS.keys() == {"checkpoint", "rollback", "commit"}

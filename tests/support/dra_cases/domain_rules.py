@@ -13,6 +13,7 @@ from dra_scheduling.state.domains import Domains
 ZONE = "topology.kubernetes.io/zone"
 APP = "app"
 KEEPS_OUT = "keeps-out"
+JOINS = "joins"
 App = tuple[str, str]
 """Namespace and name."""
 
@@ -163,3 +164,31 @@ class KeptOut(DomainRule):
     def filter(self, prepared: Domains, host: Host) -> Refusal | None:
         self.asked += 1
         return super().filter(prepared, host)
+
+
+class AffinityIndex(AppsByZone):
+    def concerned(self, pod: Pod) -> Iterator[App]:
+        app = app_of(pod)
+        if app is not None:
+            yield app
+
+    def closed(self, app: App, domains: Domains) -> Iterator[tuple[str, Refusal]]:
+        refusal = refused_by_zone("ZoneAffinity", f"no pod of app {app[1]} in its zone")
+        return ((zone, refusal) for zone in domains.values if zone not in self.counts[app])
+
+
+class ZoneAffinity(DomainRule):
+    """Lets a pod only into zones that have a pod of the app which its label names."""
+
+    name: ClassVar[str] = "ZoneAffinity"
+
+    def index(self, view: RuleView) -> AffinityIndex:
+        return AffinityIndex(view)
+
+    def signature(self, pod: Pod) -> object:
+        return pod.metadata.namespace, pod.metadata.labels.get(JOINS)
+
+    def prepare(self, wanted: Wanted, view: RuleView) -> Domains | None:
+        meta, index = wanted.pod.metadata, view.index_of(self)
+        assert isinstance(index, AffinityIndex)
+        return index.domains_for((meta.namespace, meta.labels[JOINS])) if JOINS in meta.labels else None

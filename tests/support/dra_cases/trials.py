@@ -1,75 +1,158 @@
 """What a statement may do to a cluster, drawn at random, and all that can be seen of a cluster afterwards."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from copy import deepcopy
 from typing import TypeVar
 
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Assignment, Outcome
 
 LEDGER = 2
 """The place of what the ledger knows of each pool in `state_of`."""
 T = TypeVar("T")
-Operation = tuple[str, int, bool]
+Operation = tuple[str, int]
 
-KINDS = ("evict", "restore", "assume", "allocate", "release", "open", "nominate", "close")
-operations = st.lists(st.tuples(st.sampled_from(KINDS), st.integers(0, 11), st.booleans()), max_size=12)
+
+def _evict(cluster: Cluster, statement: Statement, number: int) -> None:
+    for pod in one_of(_pods(cluster), number // 2):
+        statement.evict(pod, EvictedAs.GONE if number % 2 else EvictedAs.TERMINATING)
+
+
+def _restore(_: Cluster, statement: Statement, number: int) -> None:
+    for pod in one_of(statement.evicted, number):
+        statement.restore(pod)
+
+
+def _assume(cluster: Cluster, statement: Statement, number: int) -> None:
+    for assignment in _decided(cluster, statement, number):
+        statement.assume(assignment)
+
+
+def _promise(cluster: Cluster, statement: Statement, number: int) -> None:
+    for assignment in _decided(cluster, statement, number):
+        statement.promise(assignment, statement.evicted)
+
+
+def _nominate(cluster: Cluster, statement: Statement, number: int) -> None:
+    hosts: list[Node | NodeClaim] = [*cluster.inventory.claims.values(), *(one.node for one in cluster.nodes.values())]
+    for pod in one_of(cluster.pending(), number):
+        for host in one_of(sorted(hosts, key=lambda one: one.name), number):
+            statement.nominate(pod, host)
+
+
+def _allocate(cluster: Cluster, statement: Statement, number: int) -> None:
+    free = [one for one in cluster.claims.values() if one.status.allocation is None]
+    held = [one.status.allocation for one in cluster.claims.values() if one.status.allocation is not None]
+    for claim, allocation in zip(one_of(free, number), one_of(held, number), strict=False):
+        statement.allocate(claim, allocation)
+
+
+def _release(cluster: Cluster, statement: Statement, number: int) -> None:
+    for source in one_of(sorted(cluster.ledger.held), number):
+        statement.release(source)
+
+
+def _open(cluster: Cluster, statement: Statement, number: int) -> None:
+    for name in one_of(sorted(cluster.inventory.claims), number):
+        known = cluster.inventory.claims[name]
+        statement.open(replace(known, metadata=replace(known.metadata, name=f"new-{number}")))
+
+
+def _close(cluster: Cluster, statement: Statement, number: int) -> None:
+    for node in one_of(sorted(cluster.nodes), number):
+        statement.close(node)
+
+
+def _evaluate(cluster: Cluster, statement: Statement, number: int) -> None:
+    for pod in one_of(cluster.pending(), number):
+        nodes_for(cluster, statement, pod)
+
+
+def _schedule(cluster: Cluster, _: Statement, number: int) -> None:
+    schedule(cluster, one_of(cluster.pending(), number))
+
+
+def _forget(cluster: Cluster, _: Statement, number: int) -> None:
+    for pod in one_of(_pods(cluster), number):
+        cluster.forget(pod.metadata.uid)
+
+
+def _plan(cluster: Cluster, statement: Statement, _: int) -> None:
+    point = statement.checkpoint()
+    created = Planner(cluster, PlanOptions()).run(cluster.pending()).created
+    statement.rollback(point)
+    for claim in created:
+        statement.open(claim)
+
+
+OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
+    "evict": _evict,
+    "restore": _restore,
+    "assume": _assume,
+    "promise": _promise,
+    "nominate": _nominate,
+    "allocate": _allocate,
+    "release": _release,
+    "open": _open,
+    "close": _close,
+    "evaluate": _evaluate,
+    "schedule": _schedule,
+    "forget": _forget,
+    "plan": _plan,
+}
+"""The methods of a statement, and what else changes a cluster while one is open. The number chooses the object."""
+operations = st.lists(st.tuples(st.sampled_from(list(OPERATIONS)), st.integers(0, 31)), min_size=3, max_size=14)
 
 
 def carry_out(cluster: Cluster, statement: Statement, operation: Operation) -> None:
     """Do what is drawn, where the cluster has anything that it can be done to."""
-    kind, number, flag = operation
-    pods = sorted(cluster.placements.pods.values(), key=lambda one: one.key)
-    match kind:
-        case "evict" if pods:
-            statement.evict(chosen(pods, number), EvictedAs.GONE if flag else EvictedAs.TERMINATING)
-        case "restore" if statement.evicted:
-            statement.restore(chosen(statement.evicted, number))
-        case "assume":
-            for one in decided(cluster, number):
-                statement.assume(one)
-        case "nominate" if pods and cluster.inventory.claims:
-            statement.nominate(chosen(pods, number), chosen(sorted(cluster.inventory.claims), number))
-        case "close" if cluster.nodes:
-            statement.close(chosen(sorted(cluster.nodes), number))
-        case _:
-            _change_objects(cluster, statement, operation)
+    name, number = operation
+    OPERATIONS[name](cluster, statement, number)
 
 
-def _change_objects(cluster: Cluster, statement: Statement, operation: Operation) -> None:
-    kind, number, _ = operation
-    claims = tuple(cluster.claims.values())
-    free = [one for one in claims if one.status.allocation is None]
-    held = [one.status.allocation for one in claims if one.status.allocation is not None]
-    sources = sorted(cluster.ledger.held)
-    if kind == "allocate" and free and held:
-        statement.allocate(chosen(free, number), chosen(held, number))
-    elif kind == "release" and sources:
-        statement.release(chosen(sources, number))
-    elif kind == "open" and cluster.inventory.claims:
-        first = min(cluster.inventory.claims.values(), key=lambda one: one.name)
-        statement.open(replace(first, metadata=replace(first.metadata, name=f"new-{number}")))
+def one_of(among: Sequence[T], number: int) -> list[T]:
+    """Return one of these, if there are any."""
+    return [among[number % len(among)]] if among else []
 
 
-def chosen(among: Sequence[T], number: int) -> T:
-    """Return one of these."""
-    return among[number % len(among)]
+def _pods(cluster: Cluster) -> list[Pod]:
+    return sorted(cluster.placements.pods.values(), key=lambda one: one.key)
 
 
-def decided(cluster: Cluster, number: int) -> list[Assignment]:
-    """Return what a cycle would decide of one pending pod; the cluster counts nothing of it yet."""
-    pending = cluster.pending()
-    found = schedule(cluster, [chosen(pending, number)]).outcomes if pending else ()
-    assignments = [one for one in found if isinstance(one, Assignment)]
-    for one in assignments:
-        cluster.forget(one.pod.metadata.uid)
-    return assignments
+def _decided(cluster: Cluster, statement: Statement, number: int) -> list[Assignment]:
+    """Return one of the assignments that a cycle would make; the cluster counts nothing of it yet."""
+    point = statement.checkpoint()
+    outcomes = schedule(cluster, cluster.pending()).outcomes
+    statement.rollback(point)
+    return one_of([one for one in outcomes if isinstance(one, Assignment)], number)
+
+
+def nodes_for(cluster: Cluster, statement: Statement, pod: Pod) -> list[str]:
+    """Return the nodes that take the pod, the best first, as the kept answers have it."""
+    resolved = usable_claims(cluster, pod)
+    pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+    return [] if isinstance(pod_class, Refusal) else list(statement.evaluate(pod_class))
+
+
+def events_of_emptying(cluster: Cluster) -> list[ClusterEvent]:
+    """Remove all pods, claims and nodes, and return the event that the queue is given for each."""
+    return [
+        *(cluster.remove(Pod, pod.key) for pod in _pods(cluster)),
+        *(cluster.remove(ResourceClaim, key) for key in sorted(one.key for one in cluster.claims.values())),
+        *(cluster.remove(Node, ObjectKey("", name)) for name in sorted(cluster.nodes)),
+    ]
 
 
 def state_of(cluster: Cluster) -> tuple[object, ...]:
@@ -90,6 +173,8 @@ def state_of(cluster: Cluster) -> tuple[object, ...]:
         {one.key: cluster.claims.intended_consumers(one.key) for one in cluster.claims.values()},
         dict(cluster.placements.pods),
         {one.pod.key: one for one in cluster.placements.assumed()},
+        {one.assignment.pod.key: one for one in cluster.placements.promised()},
+        dict(cluster.claims.assumed()),
         dict(cluster.inventory.claims),
         {one.name: one for one in cluster.inventory.assumed()},
         {key: _names_for(cluster, one) for key, one in cluster.placements.pods.items()},
@@ -103,7 +188,10 @@ def _names_for(cluster: Cluster, one: Pod) -> list[str]:
 
 def answers_of(cluster: Cluster) -> list[Outcome]:
     """Return what a cycle decides of all pending pods; the cluster counts nothing of it afterwards."""
+    promised = cluster.placements.promised()
     outcomes = schedule(cluster, cluster.pending()).outcomes
     for one in outcomes:
         cluster.forget(one.pod.metadata.uid)
+    for promise in promised:
+        cluster.placements.promise(promise)
     return list(outcomes)
