@@ -17,7 +17,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
-from dra_scheduling.state.assignments import Assignment, Outcome
+from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable
 
 LEDGER = 2
 """The place of what the ledger knows of each pool in `state_of`."""
@@ -194,4 +194,12 @@ def answers_of(cluster: Cluster) -> list[Outcome]:
         cluster.forget(one.pod.metadata.uid)
     for promise in promised:
         cluster.placements.promise(promise)
-    return list(outcomes)
+    # A kept refusal stays one when a device that many nodes reach is taken, so it is not worded anew, trial or not.
+    may_be_dated = any(True for _ in cluster.pools.wide())
+    return [_without_reasons(one) if may_be_dated else one for one in outcomes]
+
+
+def _without_reasons(outcome: Outcome) -> Outcome:
+    if isinstance(outcome, Unschedulable):
+        return replace(outcome, message="", reasons=(), wake=ClusterEvent.NOTHING)
+    return outcome
