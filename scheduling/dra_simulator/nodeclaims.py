@@ -14,11 +14,11 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
-from dra_scheduling.provisioning.pending_pod_checks import ask
+from dra_scheduling.provisioning.pending_pod import ask
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.access import LiveCluster
 from dra_simulator.complete import complete
-from dra_simulator.launch.host_json import group_in_plain_values
+from dra_simulator.explain.explain_json import group_in_plain_values
 from dra_simulator.launch.host_tables import SERVES, called, price_text, reasons_text, types_of
 from dra_simulator.launch.host_views import Surveyor, TypeGroup, grouped
 from dra_simulator.launch.nodeclaim_progress import (

@@ -11,7 +11,8 @@ from typing import TextIO
 from dra_scheduling.allocation.allocation_outcomes import Exhausted, Impossible
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.evaluate import ClaimDevices, NodePlacement, find_placement
+from dra_scheduling.fit.evaluate import NodePlacement, find_placement
+from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
@@ -126,7 +127,7 @@ class _Steps:
 
 def _signature(pod_class: PodClass, state: NodeState, devices: ClaimDevices) -> Hashable | None:
     """Return what a search sees of the node's devices; None where there is none, or where nodes cannot be compared."""
-    need = pod_class.need_on(state.offered, devices.classes)
+    need = pod_class.needs.on(state.offered, devices.classes)
     if isinstance(need, Refusal) or need.query is None:
         return None
     node_devices = need.query.node_devices(devices.pools.on_node(state.place), devices.ledger)

@@ -4,7 +4,7 @@ import pytest
 
 from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.nodeclaims import NodeRequirement
-from dra_simulator.launch.host_views import values_text
+from dra_scheduling.provisioning.host_refusals import conflict_refusal, values_text
 
 
 @pytest.mark.parametrize(
@@ -13,3 +13,9 @@ from dra_simulator.launch.host_views import values_text
 def test_a_bound_is_worded_rightly_for_every_operator(operator: str, text: str) -> None:
     written = NodeRequirement(key="example.com/slots", operator=operator, values=("4",))
     assert values_text(Requirement.of(written)) == text
+
+
+def test_a_plan_words_a_bound_in_the_same_way() -> None:
+    wanted, known = (Requirement.of(NodeRequirement(key="slots", operator=one, values=("4",))) for one in ("Gt", "Lt"))
+    refusal = conflict_refusal(wanted, known)
+    assert (refusal.message, refusal.details) == ("the pod requires slots at least 5", ("it has at most 3",))

@@ -49,6 +49,8 @@ class Refusal(msgspec.Struct, frozen=True, kw_only=True):
     found_text: str = ""
     details: tuple[str, ...] = ()
     asides: tuple[str, ...] = ()
+    after_name: str = ""
+    """The message to use after the name of a NodePool or NodeClaim, if `message` only suits a count of nodes."""
 
 
 class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):

@@ -8,7 +8,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.pod_rules import gate_refusal, unsupported_refusal
+from dra_scheduling.fit.pod_rules import gate_refusal
 from dra_scheduling.model.pods import Pod
 
 
@@ -21,7 +21,15 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
 
 def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:
     """Return what the pod asks of a node, or the first thing that keeps it from every node."""
-    return pod_refusal(cluster, pod, resolved) or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+    found = (
+        admin_refusal(resolved, cluster.namespaces.get(pod.metadata.namespace))
+        or _sharing_refusal(cluster, pod, resolved)
+        or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+    )
+    if isinstance(found, Refusal):
+        # Repairing a claim would not help a pod that a rule refuses anyway.
+        return cluster.pod_classes.rule_refusal(pod) or found
+    return found.refusal or found
 
 
 def may_be_helped(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> bool:
@@ -31,15 +39,6 @@ def may_be_helped(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent
     if isinstance(pod_class, Refusal):
         return False
     return any(pod_class.ranking.may_be_changed(node, change) for node, change in changes.items())
-
-
-def pod_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Refusal | None:
-    """Return the first thing that keeps the pod from every node whatever it asks for, or None."""
-    return (
-        unsupported_refusal(pod)
-        or admin_refusal(resolved, cluster.namespaces.get(pod.metadata.namespace))
-        or _sharing_refusal(cluster, pod, resolved)
-    )
 
 
 def _sharing_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Refusal | None:

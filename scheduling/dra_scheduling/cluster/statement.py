@@ -20,7 +20,8 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source, special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.fit.evaluate import WHOLE_BUDGET, ClaimDevices, Evaluator
+from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
+from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nominees_of, nominees_text

@@ -16,7 +16,8 @@ from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
-from dra_scheduling.fit.evaluate import ClaimDevices, Evaluator, NodePlacement, find_placement
+from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
+from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.bindrequests import (

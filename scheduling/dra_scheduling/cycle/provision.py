@@ -32,7 +32,7 @@ from dra_scheduling.provisioning import (
     keeper_of,
     plan_in_steps,
 )
-from dra_scheduling.provisioning.foreign_taints import NODE_TAINTED, tainted_nodes
+from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, tainted_nodes
 from dra_scheduling.state.assignments import Nominated, Outcome, Unschedulable
 from dra_scheduling.wire import KubernetesObject
 

@@ -12,7 +12,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.disruption.held_devices import held_nodes
 from dra_scheduling.disruption.prices import Prices
-from dra_scheduling.fit.evaluate import ClaimDevices, Evaluator
+from dra_scheduling.fit.evaluate import Evaluator
+from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod

@@ -5,8 +5,7 @@ from collections.abc import Iterable, Mapping
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, offering_requirements
 from dra_scheduling.inventory import Inventory
-from dra_scheduling.provisioning.plan_context import PlanContext
-from dra_scheduling.provisioning.planned_node import PlannedNode
+from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
 from kube_cel.quantity import NANO_PER_UNIT
 
 

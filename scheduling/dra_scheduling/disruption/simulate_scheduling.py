@@ -19,10 +19,8 @@ from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions
-from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.pending_pod_checks import ask
-from dra_scheduling.provisioning.plan_context import PlanContext
-from dra_scheduling.provisioning.planned_node import PlannedNode
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
 from dra_scheduling.provisioning.planner import Planner, planning_order
 from dra_scheduling.provisioning.provisioning_result import Nomination
 

@@ -1,10 +1,12 @@
-"""Claims that have devices already: their pods go where these can be used."""
+"""ResourceClaims: allocated ones must be reachable from the host, and the others must find devices there."""
 
+from collections.abc import Sequence
 from typing import ClassVar
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims, reach_refusal
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted
+from dra_scheduling.fit.host import Host, ResourceHost
+from dra_scheduling.fit.rule import ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 
 
@@ -26,3 +28,23 @@ class AllocatedClaims(Rule[ResolvedClaims]):
     def filter(self, prepared: ResolvedClaims, host: Host) -> Refusal | None:
         """Return the refusal for the first claim whose devices are out of reach."""
         return reach_refusal(prepared, host.meets)
+
+
+class DynamicResources(ResourceRule[bool]):
+    """Keeps pods off hosts that cannot allocate all of their claims at once, the special claim included."""
+
+    name: ClassVar[str] = "DynamicResources"
+    is_prerequisite: ClassVar[bool] = True
+
+    def signature(self, _: Pod) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
+
+    def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
+        """Return True if the pods may need devices, else None."""
+        return wanted.has_devices or None
+
+    def fit(self, _: object, host: ResourceHost) -> Sequence[Refusal]:
+        """Keep the machines on which the search finds devices; return the allocator's reason if there are none."""
+        refusal = host.require_devices()
+        return () if refusal is None else (refusal,)

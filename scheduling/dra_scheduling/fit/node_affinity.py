@@ -1,12 +1,15 @@
-"""Labels that a pod wants its node to have: the node selector and the required node affinity."""
+"""Labels that a pod wants its node to have: the node selector and required and preferred node affinity."""
 
 from collections.abc import Mapping
 from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted, refused
+from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
+from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 
 SHOWN_AFFINITY = 160
 
@@ -66,6 +69,19 @@ class NodeAffinityRule(Rule[NodeSelector]):
         if any(map(host.meets, prepared.node_selector_terms)):
             return None
         return refused("NodeAffinityMismatch", f"outside of required node affinity ({_described(prepared)})")
+
+    def score(self, wanted: Wanted, _: RuleView) -> RuleScore | None:
+        """Return a score by the preferred node affinity, None if the pods have none."""
+        if not wanted.pod.spec.affinity.node_affinity.preferred_during_scheduling_ignored_during_execution:
+            return None
+        return RuleScore(count=lambda node: preferred_weight(node.pod, node.state.node), weight=2)
+
+
+def preferred_weight(pod: Pod, node: Node) -> int:
+    """Return the sum of the weights of the preferred node affinity terms that the node matches; more is better."""
+    terms = pod.spec.affinity.node_affinity.preferred_during_scheduling_ignored_during_execution
+    labels = node.metadata.labels
+    return sum(term.weight for term in terms if term_matches(term.preference, node.name, labels))
 
 
 def _pairs(labels: Mapping[str, str]) -> str:

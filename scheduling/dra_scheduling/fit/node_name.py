@@ -3,7 +3,8 @@
 from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted, refused
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.model.pods import Pod
 
 

@@ -3,7 +3,8 @@
 from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports, port_refusal
 

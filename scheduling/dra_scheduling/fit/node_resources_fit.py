@@ -1,34 +1,55 @@
-"""Room: what the pod takes, held against what the node has left."""
+"""The pod's requests must fit into the free resources of the host."""
 
-from collections.abc import Mapping
+from collections.abc import Sequence
 from functools import lru_cache
+from typing import ClassVar
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.basics.resources import PODS, Resources, amount_text
+from dra_scheduling.basics.resources import Resources, amount_text
+from dra_scheduling.fit.host import ResourceHost
+from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.model.pods import Pod
+
+NO_ROOM_FOR_ALL = Refusal(
+    reason="InsufficientResource",
+    message="no instance type has room for all that the pod requests",
+    wake=ClusterEvent.NODE | ClusterEvent.SUPPLY,
+)
 
 
-def room_refusals(requests: Resources, free: Mapping[str, int], allocatable: Mapping[str, int]) -> tuple[Refusal, ...]:
-    """Return one refusal per resource that the node has too little of; `free` and `allocatable` are in base units.
+class NodeResourcesFit(ResourceRule[bool]):
+    """Keeps pods off hosts with too little cpu, memory or any other resource that the host serves itself."""
 
-    `requests` holds only what the node itself has to serve, not what DRA serves there. Where even the empty node is too
-    small, a pod that leaves does not help, and the refusal does not wait for one.
-    """
-    return tuple(
-        _refusal(name, requests.get(name), free.get(name, 0), allocatable.get(name, 0))
-        for name in requests.lacking(free)
-    )
+    name: ClassVar[str] = "NodeResourcesFit"
+    reads_only_room: ClassVar[bool] = True
+
+    def signature(self, pod: Pod) -> object:
+        """Return the fields that the pod's requests are computed from."""
+        spec = pod.spec
+        return spec.overhead, spec.resources, spec.containers, spec.init_containers
+
+    def prepare(self, _: Wanted, __: RuleView) -> bool:
+        """Return True: every pod takes at least one of the host's `pods`."""
+        return True
+
+    def fit(self, _: object, host: ResourceHost) -> Sequence[Refusal]:
+        """Keep the machines with enough room; return one refusal for each lacking resource if there are none."""
+        requests = host.need.node
+        return () if host.require_room(requests) else shortages(requests, host) or (NO_ROOM_FOR_ALL,)
 
 
-def _refusal(name: str, wanted: int, left: int, offered: int) -> Refusal:
-    wake = ClusterEvent.NODE if offered < wanted else ClusterEvent.NODE | ClusterEvent.ROOM
-    if name == PODS:
-        return Refusal(reason="TooManyPods", message="too many pods", wake=wake)
-    return insufficient(name, wanted, left, wake)
+def shortages(requests: Resources, host: ResourceHost) -> list[Refusal]:
+    """Return one refusal for each resource that no machine of the host has enough of."""
+    return [
+        host.shortage(name, wanted, free)
+        for name, wanted in requests.items()
+        if (free := host.most_free(name)) < wanted
+    ]
 
 
 @lru_cache(maxsize=4096)
 def insufficient(name: str, wanted: int, left: int, wake: ClusterEvent) -> Refusal:
-    """Return the refusal of who has too little `left` of a resource (base units)."""
+    """Return the refusal for a resource of which too little is `left`; amounts are in base units."""
     found = max(left, 0)
     return Refusal(
         reason="InsufficientResource",

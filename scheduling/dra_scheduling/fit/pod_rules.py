@@ -1,9 +1,26 @@
-"""What keeps a pod from every node, whatever the node is."""
+"""Reasons that keep a pod off every host: scheduling gates, and fields that this scheduler does not support."""
+
+from typing import ClassVar
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 
 HARD_SPREAD = "DoNotSchedule"
+
+
+class UnsupportedFields(Rule[None]):
+    """Refuses pods with a hard constraint that no rule implements."""
+
+    name: ClassVar[str] = "UnsupportedFields"
+
+    def signature(self, pod: Pod) -> object:
+        """Return the refusal, not the fields: every pod has a volume with a unique name (`kube-api-access-...`)."""
+        return unsupported_refusal(pod)
+
+    def prepare(self, wanted: Wanted, _: RuleView) -> Refusal | None:
+        """Return the refusal for the first unsupported field."""
+        return unsupported_refusal(wanted.pod)
 
 
 def gate_refusal(pod: Pod) -> Refusal | None:

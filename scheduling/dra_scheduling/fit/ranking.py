@@ -285,7 +285,8 @@ class Ranking:
             return
         if isinstance(verdict, Fit):
             self._fits[node] = verdict.score
-            self._order.noted(verdict.score)
+            if self._order is not AS_THEY_ARE:
+                self._order.noted(verdict.score)
         else:
             self._refusals[node] = verdict
             if isinstance(verdict, Unknown) and verdict.is_postponed:
@@ -302,5 +303,7 @@ class Ranking:
             self._build_heap()
 
     def _build_heap(self) -> None:
-        self._heap = [(self._order.key(score), node, score) for node, score in self._fits.items()]
+        # Tiers need no key, and a call for each node is a measurable part of ranking a new class.
+        key = None if self._order is AS_THEY_ARE else self._order.key
+        self._heap = [(score if key is None else key(score), node, score) for node, score in self._fits.items()]
         heapq.heapify(self._heap)

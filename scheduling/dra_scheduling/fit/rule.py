@@ -1,19 +1,24 @@
-"""What a rule is: one reason to keep pods off hosts, asked in the same way wherever pods and hosts meet.
+"""The protocol of a rule: one reason to keep pods off hosts, or to prefer some, like a plugin of kube-scheduler.
 
-A rule is asked in two steps, as a plugin of kube-scheduler is. `prepare` (PreFilter) reads the pod once for its whole
-class and returns what `filter` needs, or None where the rule has nothing to ask of any host: then it costs nothing.
-`filter` (Filter) looks at one host. What may be skipped follows from these answers, and from nothing else.
+`prepare` (PreFilter) runs once for a class of pods. It returns what the rule needs later, None if the rule does not
+apply, or a refusal for all hosts. `score` (PreScore) runs once, too. Then each host is evaluated:
 
-A rule that looks across nodes keeps an index of the pods that have a place, and answers in domains: groups of nodes by
-the value of a label (`DomainRule`).
+- A `Rule` filters by labels, taints and ports.
+- A `DomainRule` looks across nodes. It keeps an index of placed pods and answers in domains: the values of a label.
+- A `ResourceRule` asks for room or devices. These run last, and narrow the instance types of a planned host.
 """
 
+from collections.abc import Sequence
 from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.fit.host import Host, ResourceHost
+from dra_scheduling.fit.pod_needs import PodNeeds
+from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.domains import Domains
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.pod_indexes import PodIndex
@@ -37,20 +42,17 @@ class Wanted(Protocol):
     def ports(self) -> tuple[HostPort, ...]:
         """The host ports that the pod takes."""
 
-
-class Host(Protocol):
-    """What rules read of a place for pods: a node, one that is being set up, or one that is only planned."""
+    @property
+    def needs(self) -> PodNeeds:
+        """The resources and devices that the pod requests."""
 
     @property
-    def node(self) -> Node:
-        """The node with the labels that are known; those of a node that is not there yet may become more."""
+    def has_devices(self) -> bool:
+        """Whether the pod has claims or extended resources."""
 
     @property
-    def used_ports(self) -> frozenset[HostPort]:
-        """The host ports that are taken."""
-
-    def meets(self, term: NodeSelectorTerm) -> bool:
-        """Whether the term holds for the host; for one whose labels are open, whether it still can."""
+    def features(self) -> Features:
+        """The feature gates of the cluster."""
 
 
 class RuleView(Protocol):
@@ -73,7 +75,7 @@ class Rule(Generic[Prepared]):
     name: ClassVar[str]
     """What kube-scheduler calls its plugin, or the part of it."""
     minds_plain_hosts: ClassVar[bool] = True
-    """Whether it may refuse a host that is ready, not cordoned and has no taint."""
+    """Whether it may refuse, or give a score other than 0 to, a host that is ready, not cordoned and has no taint."""
 
     monotone: ClassVar[bool] = True
     """Whether a pod more never makes it take a host that it refused: then a plan need not ask such a host again."""
@@ -82,16 +84,23 @@ class Rule(Generic[Prepared]):
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""
 
     def signature(self, pod: Pod) -> object:
-        """Return all of the pod that the rule reads, as can be written as JSON: pods with the same are one class."""
+        """Return the fields of the pod that the rule reads, JSON-encodable. Pods with equal ones share a class."""
         raise NotImplementedError
 
     def index(self, view: RuleView) -> PodIndex | None:  # noqa: ARG002 - most rules look at one node
         """Return what is to be told of each pod that takes or leaves a place in the cluster, None where nothing is."""
         return None
 
-    def prepare(self, wanted: Wanted, view: RuleView) -> Prepared | None:
-        """Return what such pods ask of hosts, None for nothing, whatever pods come and go."""
+    def prepare(self, wanted: Wanted, view: RuleView) -> Prepared | Refusal | None:
+        """Return what such pods require of hosts, None for nothing, or why no host can take them.
+
+        A refusal is not cached. Any other result is kept with the class, whatever pods come and go.
+        """
         raise NotImplementedError
+
+    def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:  # noqa: ARG002 - most rules only filter
+        """Return how the rule ranks feasible nodes for such pods, None if it has no preference."""
+        return None
 
     def domains(self, prepared: Prepared) -> Domains | None:  # noqa: ARG002 - most rules look at one node
         """Return the groups of nodes that the answer goes by, None where it goes by the node itself."""
@@ -122,6 +131,26 @@ class DomainRule(Rule[Domains]):
     def preference(self, prepared: Domains, value: str) -> int:  # noqa: ARG002 - most rules take any that is open
         """Return what orders the open values for a node that may still have any of them, the smallest first."""
         return 0
+
+
+class ResourceRule(Rule[Prepared]):
+    """A rule about room or devices. It implements `fit` instead of `filter`."""
+
+    reads_only_room: ClassVar[bool] = False
+    """Whether it reads only allocatable and free resources, so that nodes with equal ones share its result."""
+    is_prerequisite: ClassVar[bool] = False
+    """Whether later rules build on its result, so that even an explanation ends at its refusal."""
+
+    def fit(self, prepared: Prepared, host: ResourceHost) -> Sequence[Refusal]:
+        """Narrow the host to the machines that pass; return all reasons if none does."""
+        raise NotImplementedError
+
+
+class ResourceCheck(NamedTuple):
+    """A resource rule that applies to a class of pods, with what it prepared for them."""
+
+    rule: ResourceRule[Any]
+    prepared: Any
 
 
 class Check(NamedTuple):

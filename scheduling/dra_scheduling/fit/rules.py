@@ -1,4 +1,4 @@
-"""The rulebook: all rules between pods and hosts that do not depend on how much is free, in the order of asking."""
+"""The rulebook: all rules in order, and the loops that run them up to the first refusal or to the end."""
 
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
@@ -6,14 +6,21 @@ from typing import Any, NamedTuple
 import msgspec
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import term_matches
-from dra_scheduling.fit.dynamic_resources import AllocatedClaims
+from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
+from dra_scheduling.fit.extended_resources import ExtendedResources
+from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
+from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
 from dra_scheduling.fit.node_name import NodeName
 from dra_scheduling.fit.node_ports import NodePorts
+from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedulable
-from dra_scheduling.fit.rule import Check, Host, Rule, RuleView, Wanted
+from dra_scheduling.fit.pod_needs import PodNeeds, Queries
+from dra_scheduling.fit.pod_rules import UnsupportedFields
+from dra_scheduling.fit.rule import Check, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.fit.taint_toleration import TaintToleration
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
@@ -32,8 +39,17 @@ NODE_RULES: tuple[Rule[Any], ...] = (
     NodeAffinityRule(),
 )
 """The rules that read nothing of a host but the node itself."""
-RULES: tuple[Rule[Any], ...] = (*NODE_RULES, AllocatedClaims(), NodePorts())
-"""All of them, in kube-scheduler's order, but for claims with devices, which are told before ports are."""
+RULES: tuple[Rule[Any], ...] = (
+    UnsupportedFields(),
+    *NODE_RULES,
+    AllocatedClaims(),
+    NodePorts(),
+    ExtendedResources(),
+    NodeResourcesFit(),
+    DynamicResources(),
+    NodeAllocatableResources(),
+)
+"""All rules, in kube-scheduler's order, except that allocated claims are checked before ports."""
 
 
 class BarePod(msgspec.Struct, frozen=True):
@@ -42,6 +58,13 @@ class BarePod(msgspec.Struct, frozen=True):
     pod: Pod
     resolved: ResolvedClaims = ResolvedClaims()
     ports: tuple[HostPort, ...] = ()
+    has_devices: bool = False
+    features: Features = DEFAULT_FEATURES
+
+    @property
+    def needs(self) -> PodNeeds:
+        """The resources that the pod requests."""
+        return PodNeeds(self.pod, self.resolved, (), Queries())
 
 
 class BareNode(msgspec.Struct):
@@ -107,28 +130,52 @@ class Rulebook(NamedTuple):
     rules: tuple[Rule[Any], ...] = RULES
     view: RuleView = EMPTY_VIEW
     profile: Profile = PACK
+    features: Features = DEFAULT_FEATURES
 
 
 DEFAULT_RULEBOOK = Rulebook()
 
 
-def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_VIEW) -> tuple[Check, ...]:
-    """Return what those of the rules prepared that have something to ask for such pods."""
-    asked = ((rule, _prepare_both_layers(rule, wanted, view)) for rule in rules)
-    return tuple(Check(rule, prepared) for rule, prepared in asked if prepared is not None)
+class PreparedRules(NamedTuple):
+    """The rules that apply to a class of pods, and the first refusal that holds for all hosts."""
+
+    checks: tuple[Check, ...]
+    resource_checks: tuple[ResourceCheck, ...]
+    refusal: Refusal | None
+
+
+def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_VIEW) -> PreparedRules:
+    """Return the rules prepared for such pods, without those that do not apply."""
+    checks: list[Check] = []
+    resource_checks: list[ResourceCheck] = []
+    refusal: Refusal | None = None
+    for rule in rules:
+        prepared = _prepare_both_layers(rule, wanted, view)
+        if prepared is None:
+            continue
+        if isinstance(prepared, Refusal):
+            refusal = refusal or prepared
+        elif isinstance(rule, ResourceRule):
+            resource_checks.append(ResourceCheck(rule, prepared))
+        else:
+            checks.append(Check(rule, prepared))
+    return PreparedRules(tuple(checks), tuple(resource_checks), refusal)
 
 
 def _prepare_both_layers(rule: Rule[Any], wanted: Wanted, view: RuleView) -> object:
     """Return what the rule prepares, its domains open only where they are so with and without nominated pods."""
     prepared = rule.prepare(wanted, view)
-    domains = None if prepared is None or rule.monotone else rule.domains(prepared)
+    domains = None if prepared is None or rule.monotone or isinstance(prepared, Refusal) else rule.domains(prepared)
     if domains is not None and view.without_nominated is not None:
-        domains.without_nominated = rule.domains(rule.prepare(wanted, view.without_nominated))
+        without = rule.prepare(wanted, view.without_nominated)
+        if isinstance(without, Refusal):
+            return without
+        domains.without_nominated = rule.domains(without)
     return prepared
 
 
 def refusals(checks: Iterable[Check], host: Host) -> Iterator[Refusal]:
-    """Yield what each of the rules has against the host."""
+    """Yield the refusal of every rule that refuses the host."""
     for check in checks:
         refusal = check.refusal(host)
         if refusal is not None:
@@ -136,11 +183,30 @@ def refusals(checks: Iterable[Check], host: Host) -> Iterator[Refusal]:
 
 
 def first_refusal(checks: Iterable[Check], host: Host) -> Refusal | None:
-    """Return what the first of the rules has against the host that has anything."""
+    """Return the refusal of the first rule that refuses the host."""
     for rule, prepared in checks:
         refusal: Refusal | None = rule.filter(prepared, host)
         if refusal is not None:
             return refusal
+    return None
+
+
+def resource_refusals(
+    checks: Iterable[ResourceCheck], host: ResourceHost
+) -> Iterator[tuple[ResourceRule[Any], Refusal]]:
+    """Yield every refusal of the resource rules, each with its rule."""
+    for rule, prepared in checks:
+        found = rule.fit(prepared, host)
+        yield from ((rule, refusal) for refusal in found)
+        if found and rule.is_prerequisite:
+            return
+
+
+def first_resource_refusal(checks: Iterable[ResourceCheck], host: ResourceHost) -> Refusal | None:
+    """Return the first refusal of the resource rules; without one, the host is narrowed to what takes the pod."""
+    for rule, prepared in checks:
+        if found := rule.fit(prepared, host):
+            return found[0]
     return None
 
 
@@ -151,4 +217,4 @@ def demands(checks: Iterable[Check]) -> tuple[tuple[NodeSelectorTerm, ...], ...]
 
 def static_refusal(pod: Pod, node: Node) -> Refusal | None:
     """Return the first rule that keeps the pod off the node itself, whatever else runs there."""
-    return first_refusal(prepare(NODE_RULES, BarePod(pod)), BareNode(node))
+    return first_refusal(prepare(NODE_RULES, BarePod(pod)).checks, BareNode(node))

@@ -14,10 +14,7 @@ from dra_scheduling.fit.score_terms import (
     MOST,
     FeasibleNode,
     Term,
-    affinity_missed,
-    affinity_weight,
     alternatives_worth,
-    avoided_taint_count,
     balanced_allocation,
     device_nodes_left_alone,
     devices_left_free,
@@ -28,6 +25,33 @@ from dra_scheduling.fit.score_terms import (
 
 Score = tuple[int, ...]
 """What the terms of a profile say of a node, one number a term."""
+
+
+class Normalization(NamedTuple):
+    """How a count becomes 0 to 100: 100 for the most over all nodes, or where less is better for none."""
+
+    is_reversed: bool = False
+
+    def of(self, count: int, most: int) -> int:
+        """Return the score of a count where `most` is the highest over all nodes."""
+        share = count * MOST // most if most else 0
+        return MOST - share if self.is_reversed else share
+
+
+class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
+    """A score that a rule adds to every profile: a count of 0 or more, where more is better unless it is reversed.
+
+    The count is kept until the node changes, or one of the rule's domains opens or closes. Tiers ignore `weight`.
+    """
+
+    count: Term
+    weight: int
+    normalization: Normalization = Normalization()
+
+    def as_tier(self) -> Term:
+        """Return the count as a term whose smallest value is the best."""
+        count = self.count
+        return count if self.normalization.is_reversed else lambda node: -count(node)
 
 
 class ScoreOrder(Protocol):
@@ -59,6 +83,9 @@ class Profile(Protocol):
     def order(self) -> ScoreOrder:
         """Return a new order for the nodes of one class of pods."""
 
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Profile":
+        """Return the profile with the scores of rules added, given by rule name in the order of the rulebook."""
+
 
 class _AsTheyAre:
     """The order of scores that are compared number by number."""
@@ -86,6 +113,14 @@ class Tiers(msgspec.Struct, frozen=True):
 
     name: str
     terms: Mapping[str, Term]
+    before_rules: int = 0
+    """How many of the terms outweigh the scores of rules."""
+
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
+        """Return the profile with one more tier for each score."""
+        terms = list(self.terms.items())
+        terms[self.before_rules : self.before_rules] = [(name, score.as_tier()) for name, score in scores.items()]
+        return Tiers(self.name, dict(terms), self.before_rules)
 
     def score(self, node: FeasibleNode) -> Score:
         """Return what the terms say, in their order."""
@@ -94,17 +129,6 @@ class Tiers(msgspec.Struct, frozen=True):
     def order(self) -> ScoreOrder:
         """Return the order by the numbers themselves."""
         return AS_THEY_ARE
-
-
-class Normalization(NamedTuple):
-    """How a count becomes 0 to 100: 100 for the most over all nodes, or where less is better for none."""
-
-    is_reversed: bool = False
-
-    def of(self, count: int, most: int) -> int:
-        """Return the score of a count where `most` is the highest over all nodes."""
-        share = count * MOST // most if most else 0
-        return MOST - share if self.is_reversed else share
 
 
 class WeightedTerm(msgspec.Struct, frozen=True, kw_only=True):
@@ -121,6 +145,14 @@ class Weights(msgspec.Struct, frozen=True):
 
     name: str
     terms: tuple[WeightedTerm, ...]
+
+    def with_scores(self, scores: Mapping[str, RuleScore]) -> "Weights":
+        """Return the profile with one more normalized term for each score."""
+        added = (
+            WeightedTerm(plugin=name, weight=score.weight, term=score.count, normalization=score.normalization)
+            for name, score in scores.items()
+        )
+        return Weights(self.name, (*added, *self.terms))
 
     def score(self, node: FeasibleNode) -> Score:
         """Return what the terms say, before they are normalized."""
@@ -180,21 +212,16 @@ PACK = Tiers(
     "pack",
     {
         "DeviceNodes": device_nodes_left_alone,
-        "TaintToleration": avoided_taint_count,
-        "NodeAffinity": affinity_missed,
         "DynamicResources": later_alternatives,
         "FreeDevices": devices_left_free,
         "NodeResourcesFit": room_left_free,
     },
+    before_rules=1,
 )
 """Large free pieces stay whole: pods go where least is left."""
 KUBE_SCHEDULER = Weights(
     "kube-scheduler",
     (
-        WeightedTerm(
-            plugin="TaintToleration", weight=3, term=avoided_taint_count, normalization=Normalization(is_reversed=True)
-        ),
-        WeightedTerm(plugin="NodeAffinity", weight=2, term=affinity_weight, normalization=Normalization()),
         WeightedTerm(plugin="DynamicResources", weight=2, term=alternatives_worth, normalization=Normalization()),
         WeightedTerm(plugin="NodeResourcesFit", weight=1, term=least_allocated),
         WeightedTerm(plugin="NodeResourcesBalancedAllocation", weight=1, term=balanced_allocation),

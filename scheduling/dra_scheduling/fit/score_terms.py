@@ -10,7 +10,6 @@ from typing import NamedTuple
 from dra_scheduling.allocation.allocation_outcomes import Chosen
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices import PoolIndex
-from dra_scheduling.fit.preferences import avoided_taints, preferred_weight
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.node_state import NodeState
 
@@ -34,7 +33,6 @@ class FeasibleNode(NamedTuple):
     pools: PoolIndex
     extended: frozenset[str] = NOTHING
     asks_for_devices: bool = False
-    has_preferences: bool = False
 
 
 Term = Callable[[FeasibleNode], int]
@@ -48,21 +46,6 @@ def has_devices(state: NodeState, pools: PoolIndex) -> bool:
 def device_nodes_left_alone(node: FeasibleNode) -> int:
     """Return 1 where a pod without devices would take a node that has some, else 0."""
     return 0 if node.asks_for_devices or not has_devices(node.state, node.pools) else 1
-
-
-def avoided_taint_count(node: FeasibleNode) -> int:
-    """Return how many `PreferNoSchedule` taints of the node the pod does not tolerate."""
-    return avoided_taints(node.pod, node.state.node) if node.state.is_guarded else 0
-
-
-def affinity_weight(node: FeasibleNode) -> int:
-    """Return the sum of the weights of preferred node affinity that the node matches."""
-    return preferred_weight(node.pod, node.state.node) if node.has_preferences else 0
-
-
-def affinity_missed(node: FeasibleNode) -> int:
-    """Return minus the sum of the weights of preferred node affinity that the node matches."""
-    return -affinity_weight(node)
 
 
 def alternatives_worth(node: FeasibleNode) -> int:

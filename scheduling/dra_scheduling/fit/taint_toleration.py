@@ -3,12 +3,16 @@
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 
-from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted, refused
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted
+from dra_scheduling.fit.score_profiles import Normalization, RuleScore
+from dra_scheduling.fit.score_terms import FeasibleNode
 from dra_scheduling.model.node_selectors import Taint, Toleration
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 
 Tolerations = tuple[Toleration, ...]
+AVOIDING_EFFECT = "PreferNoSchedule"
 REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 
 
@@ -30,7 +34,25 @@ class TaintToleration(Rule[Tolerations]):
         """Return the refusal for the first taint that they do not tolerate."""
         taints = host.node.spec.taints
         taint = next(_untolerated(taints, prepared, REFUSING_EFFECTS), None) if taints else None
-        return None if taint is None else refused("UntoleratedTaint", f"with {taint_text(taint)}")
+        if taint is None:
+            return None
+        text = taint_text(taint)
+        return Refusal(reason="UntoleratedTaint", message=f"with {text}", after_name=text, wake=ClusterEvent.NODE)
+
+    def score(self, _: Wanted, __: RuleView) -> RuleScore:
+        """Return a score that prefers nodes with fewer untolerated `PreferNoSchedule` taints."""
+        return RuleScore(count=_avoided_count, weight=3, normalization=Normalization(is_reversed=True))
+
+
+def _avoided_count(node: FeasibleNode) -> int:
+    return avoided_taints(node.pod, node.state.node) if node.state.is_guarded else 0
+
+
+def avoided_taints(pod: Pod, node: Node) -> int:
+    """Return how many `PreferNoSchedule` taints of the node the pod does not tolerate; fewer is better."""
+    return sum(
+        taint.effect == AVOIDING_EFFECT and not is_tolerated(taint, pod.spec.tolerations) for taint in node.spec.taints
+    )
 
 
 def is_tolerated(taint: Taint, tolerations: Tolerations) -> bool:

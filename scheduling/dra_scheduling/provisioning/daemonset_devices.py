@@ -9,7 +9,8 @@ from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, admin
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.pod_class import ExtendedNeed
+from dra_scheduling.fit.node_allocatable_resources import total_requests
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
@@ -168,7 +169,8 @@ class Daemons:
         """Yield what the devices take of each kind of machine, beyond what the pods of the DaemonSet request."""
         if self._of_node is None:
             return
-        for name, share in self._of_node.shares(wish.asked, wish.need, spec, wish.types, answer).items():
+        devices = self._of_node.devices(wish.asked, wish.need, spec, wish.types, answer)
+        for name, share in total_requests(wish.asked.pod, wish.need.node, devices).items():
             if not isinstance(share, Refusal):
                 yield name, beyond(share, wish.need)
 
@@ -181,7 +183,7 @@ class Daemons:
                 continue
             for kind, members in table.by_offer(asked.pod_class.extended):
                 running = members & types & table.running(key)
-                need = asked.pod_class.need_on(kind, self._cluster.classes)
+                need = asked.pod_class.needs.on(kind, self._cluster.classes)
                 claims = None if isinstance(need, Refusal) else asked.claims(need)
                 if running and claims is not None and isinstance(need, ExtendedNeed):
                     yield DaemonSetClaim(key, asked, need, claims, running)

@@ -5,28 +5,23 @@ from collections.abc import Iterator
 import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.pod_class import ExtendedNeed
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory import MachineTable, nominees_of, requested_drivers
 from dra_scheduling.inventory.machine import machine_of_node
 from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import Failure
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.daemonset_devices import Daemons
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.in_flight_nodeclaims import planned_nodes
-from dra_scheduling.provisioning.node_allocatable_resources import OfNode
 from dra_scheduling.provisioning.offering_backoff import BackoffIndex, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
-from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.pending_pod_checks import ask
-from dra_scheduling.provisioning.plan_context import PlanContext, PlanEffort
-from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.template_devices import DeviceHostType, Published, TemplateAllocator
@@ -51,17 +46,7 @@ class Hosts:
         allocator = TemplateAllocator(
             published, cluster.ledger, cluster.inventory.bindings(), situation.replanning, cluster.journal
         )
-        of_node = OfNode(cluster, allocator) if cluster.features.has(NODE_ALLOCATABLE) else None
-        self.context = PlanContext(
-            journal=cluster.journal,
-            allocator=allocator,
-            classes=cluster.classes,
-            daemons=Daemons(cluster, allocator, budget, of_node),
-            placed=cluster.placements.indexes,
-            of_node=of_node,
-            budget=budget,
-            effort=PlanEffort(),
-        )
+        self.context = PlanContext.of(cluster, allocator, budget)
         if self.context.placed:
             for uid in sorted(situation.going):
                 cluster.placements.discount(uid)
@@ -158,7 +143,7 @@ class Hosts:
                     self._owing[key] = host.spec.name
 
     def _charge(self, host: PlannedNode, asked: PendingPod) -> ExtendedNeed | None:
-        need = asked.pod_class.need_on(host.kind_of(asked.pod_class.extended), self._cluster.classes)
+        need = asked.pod_class.needs.on(host.kind_of(asked.pod_class.extended), self._cluster.classes)
         if isinstance(need, Refusal):
             return None
         host.add_pod(asked, need, self.context)

@@ -7,9 +7,9 @@ from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
-from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup, is_mapped, taken_of_node
-from dra_scheduling.fit.node_allocatable_resources import whole_need
-from dra_scheduling.fit.pod_class import ExtendedNeed
+from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup, is_mapped
+from dra_scheduling.fit.host import MachineDevices
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -20,12 +20,10 @@ from dra_scheduling.template_devices import Allotment, DeviceUse, TemplateAlloca
 from kube_cel.quantity import Quantity
 
 Results = tuple[DeviceRequestAllocationResult, ...]
-Shares = Mapping[str, Resources | Refusal]
-"""What a pod takes with its devices of each kind of machine, by the name that it has for the allocator."""
 
 
 class OfNode:
-    """Tells what devices take. The cluster must not change while it is in use."""
+    """Looks up the devices that a plan gives to claims. The cluster must not change while it is in use."""
 
     __slots__ = ("_allocator", "_cluster", "_templates")
 
@@ -34,21 +32,13 @@ class OfNode:
         self._allocator = allocator
         self._templates: dict[TemplateDevices, dict[DeviceID, Device]] = {}
 
-    def shares(self, asked: PendingPod, need: ExtendedNeed, spec: HostSpec, types: int, answer: Allotment) -> Shares:
-        """Return what the pod takes of these types in all with the devices of the answer, or why it must not have them.
+    def devices(
+        self, asked: PendingPod, need: ExtendedNeed, spec: HostSpec, types: int, answer: Allotment
+    ) -> list[MachineDevices]:
+        """Return the devices that the pod's claims have with this answer, for each class of machines in `types`."""
+        return [self._on_machine(asked, need, one.first, answer) for one in spec.table.classes_in(types)]
 
-        Types of which its devices take nothing are left out.
-        """
-        found: dict[str, Resources | Refusal] = {}
-        for machine_class in spec.table.classes_in(types):
-            share = self._share(asked, need, machine_class.first, answer)
-            if share is not None:
-                found[machine_class.first.name] = share
-        return found
-
-    def _share(
-        self, asked: PendingPod, need: ExtendedNeed, machine: Machine, answer: Allotment
-    ) -> Resources | Refusal | None:
+    def _on_machine(self, asked: PendingPod, need: ExtendedNeed, machine: Machine, answer: Allotment) -> MachineDevices:
         templates = self._devices_of(machine.devices.devices)
 
         def device_of(wanted: DeviceID) -> Device | None:
@@ -60,12 +50,10 @@ class OfNode:
             results = self._results(key, machine.name, answer, device_of) or _of_allocation(allocation)
             if record is not None and is_mapped(results, device_of):
                 message = f"ResourceClaim {key} will have a part of a node's own resources, which pods cannot share"
-                return Refusal(reason="ClaimNotShareable", message=message, wake=ClusterEvent.CLAIMS)
+                refusal = Refusal(reason="ClaimNotShareable", message=message, wake=ClusterEvent.CLAIMS)
+                return MachineDevices(machine.name, refusal, device_of)
             uses.append(ClaimUse(entry, name, results))
-        of_claims = taken_of_node(asked.pod, uses, device_of)
-        if isinstance(of_claims, Refusal):
-            return of_claims
-        return whole_need(asked.pod, need.node, of_claims) if of_claims else None
+        return MachineDevices(machine.name, uses, device_of)
 
     def _results(self, key: ObjectKey, machine: str, answer: Allotment, device_of: DeviceLookup) -> Results:
         """Return what the type gives to the claim, now or earlier in the plan."""

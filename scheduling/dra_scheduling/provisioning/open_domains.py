@@ -13,7 +13,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirement, merged
 from dra_scheduling.fit.rule import Check, DomainRule
 from dra_scheduling.fit.rules import first_refusal
-from dra_scheduling.provisioning.host_rules import as_host_refusal
+from dra_scheduling.provisioning.host_refusals import as_host_refusal
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HOSTNAME, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS, Variant

@@ -6,21 +6,32 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.claim_validation import Called
-from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims
+from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, resolve
 from dra_scheduling.basics.features import Features
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.devices.ledger import special_holder
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.special_claim import SpecialClaim
-from dra_scheduling.fit.pod_class import ExtendedNeed, PodClass, display_name
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.pod_needs import ExtendedNeed, display_name
 from dra_scheduling.fit.rules import demands
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.claims import DeviceClaim, ResourceClaim, ResourceClaimSpec
+from dra_scheduling.model.claims import (
+    AllocationResult,
+    DeviceClaim,
+    ResourceClaim,
+    ResourceClaimSpec,
+    ResourceClaimStatus,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, variants
-from dra_scheduling.template_devices import PodClaims
+from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
+NOBODY_GOES = Replanning()
 
 
 class PendingPod:
@@ -95,7 +106,7 @@ class PendingPod:
         claims = [_with_allocation(item) for item in self.resolved.claims]
         names: dict[ObjectKey, Called] = {item.claim.key: display_name(item) for item in self.resolved.claims}
         if need.special is not None and need.special.requests:
-            special = special_of(self.pod, need.special)
+            special = _special_of(self.pod, need.special)
             claims.append(special)
             if need.query is not None:
                 names[special.key] = need.query.claims[-1].title
@@ -111,7 +122,7 @@ class PendingPod:
         return () if claims is None else tuple(claim.key for claim in claims.claims)
 
 
-def special_of(pod: Pod, special: SpecialClaim) -> ResourceClaim:
+def _special_of(pod: Pod, special: SpecialClaim) -> ResourceClaim:
     """Return the special claim as it would be made; its name says to people what it is and is no object's."""
     meta = ObjectMeta(
         name=f"extended resources of {pod.metadata.name}",
@@ -126,3 +137,39 @@ def _with_allocation(item: PodClaim) -> ResourceClaim:
     if item.allocation is None or item.claim.status.allocation is not None:
         return item.claim
     return replace(item.claim, status=replace(item.claim.status, allocation=item.allocation))
+
+
+def ask(cluster: Cluster, pod: Pod, replanning: Replanning = NOBODY_GOES) -> PendingPod | Refusal:
+    """Return what the pod asks for, or what it waits for whatever nodes there are.
+
+    A pod that has a node is asked as it will be without one: its claims that are planned anew have no devices then.
+    """
+    if pod.spec.node_name:
+        return _asked(cluster, replace(pod, spec=replace(pod.spec, node_name="")), _anew(cluster, pod, replanning))
+    return _asked(cluster, pod, usable_claims(cluster, pod))
+
+
+def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> PendingPod | Refusal:
+    if isinstance(resolved, Refusal):
+        return resolved
+    pod_class = class_of(cluster, pod, resolved)
+    if isinstance(pod_class, Refusal):
+        return pod_class
+    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
+
+
+def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims | Refusal:
+    claims = cluster.claims
+
+    def is_replanned(key: ObjectKey) -> bool:
+        claim = claims.get(key)
+        return claim is not None and replanning.concerns(claim)
+
+    def claim_of(key: ObjectKey) -> ResourceClaim | None:
+        claim = claims.get(key)
+        return replace(claim, status=ResourceClaimStatus()) if claim is not None and is_replanned(key) else claim
+
+    def allocation_of(key: ObjectKey) -> AllocationResult | None:
+        return None if is_replanned(key) else claims.intended_allocation(key)
+
+    return resolve(pod, claim_of, allocation_of, claims.intended_consumers)

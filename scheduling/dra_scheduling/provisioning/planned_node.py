@@ -5,27 +5,80 @@ devices and room are planned on it. `evaluate_host` asks whether it takes one po
 """
 
 from collections.abc import Mapping
+from typing import Self
 
 import msgspec
 
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.features import NODE_ALLOCATABLE
+from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
-from dra_scheduling.fit.pod_class import ExtendedNeed
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.machine_room import MachineRoom
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.daemonset_devices import Reserved
-from dra_scheduling.provisioning.host_rules import PlannedHost
-from dra_scheduling.provisioning.host_spec import HostSpec, Origin
-from dra_scheduling.provisioning.node_allocatable_resources import plus
+from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
+from dra_scheduling.provisioning.host_spec import HostSpec, Origin, PlannedHost
+from dra_scheduling.provisioning.node_allocatable_resources import OfNode, plus
 from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.plan_context import PlanContext
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.pod_indexes import PlacedPod
-from dra_scheduling.template_devices import Allotment
+from dra_scheduling.state.pod_indexes import PlacedPod, PodIndexes
+from dra_scheduling.template_devices import Allotment, TemplateAllocator
 
 HOSTNAME = "kubernetes.io/hostname"
+
+
+class PlanEffort:
+    """What the plan has taken so far: how often hosts were asked about a pod, and the steps of searches for devices."""
+
+    __slots__ = ("asked", "of_pod", "steps")
+
+    def __init__(self) -> None:
+        self.asked = 0
+        self.steps = 0
+        self.of_pod = 0
+        """The steps for the pod that is being planned."""
+
+    def spend(self, steps: int) -> None:
+        """Count the steps of a search."""
+        self.steps += steps
+        self.of_pod += steps
+
+
+class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
+    """What all hosts of a plan have in common. `budget` is for all that is asked for one pod.
+
+    `placed` is what rules count of placed pods, those of the plan included. `of_node` is there where devices may take
+    of the nodes' own resources. The `journal` is that of the open statement: what is planned is undone with it.
+    """
+
+    journal: Journal
+    allocator: TemplateAllocator
+    classes: ClassIndex
+    daemons: Daemons
+    placed: PodIndexes
+    of_node: OfNode | None = None
+    budget: SearchBudget
+    effort: PlanEffort
+
+    @classmethod
+    def of(cls, cluster: Cluster, allocator: TemplateAllocator, budget: SearchBudget) -> Self:
+        """Return the context of a new plan for the cluster."""
+        of_node = OfNode(cluster, allocator) if cluster.features.has(NODE_ALLOCATABLE) else None
+        return cls(
+            journal=cluster.journal,
+            allocator=allocator,
+            classes=cluster.classes,
+            daemons=Daemons(cluster, allocator, budget, of_node),
+            placed=cluster.placements.indexes,
+            of_node=of_node,
+            budget=budget,
+            effort=PlanEffort(),
+        )
 
 
 class HostPlacement(msgspec.Struct, frozen=True, kw_only=True):

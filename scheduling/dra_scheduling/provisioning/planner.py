@@ -14,29 +14,31 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import CPU, PODS
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.preferences import AVOIDING_EFFECT
+from dra_scheduling.fit.taint_toleration import AVOIDING_EFFECT
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host, known_refusal, unsuited
-from dra_scheduling.provisioning.foreign_taints import awaits_tainted_node
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
-from dra_scheduling.provisioning.loop_guard import would_repeat_failure
+from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
 from dra_scheduling.provisioning.merge_refusals import NODE_POOL, NOT_FOR_THE_POD, RefusalSource, TriedHosts
 from dra_scheduling.provisioning.nodeclaim_builder import claim_name, extended, written
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
-from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.pending_pod_checks import ask
-from dra_scheduling.provisioning.plan_context import PlanContext
-from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
-from dra_scheduling.provisioning.provisioning_result import Nomination, ProvisioningResult, unplaced
+from dra_scheduling.provisioning.provisioning_result import (
+    Nomination,
+    ProvisioningResult,
+    pools_without_nodes,
+    unplaced,
+    unusable_pools,
+)
 from dra_scheduling.provisioning.reserved_capacity import LeftOffers, ReservedCapacity
-from dra_scheduling.provisioning.unusable_nodepools import pools_without_nodes, unusable_pools
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
 NO_NODE_POOL = Refusal(
@@ -338,7 +340,7 @@ class Planner:
         if types:
             return host
         nothing = LIMIT_REACHED if table.everything else NO_INSTANCE_TYPE
-        return unsuited(host, asked, variant) or nothing
+        return unsuited(host, asked, variant, self._hosts.context) or nothing
 
     def _free_name(self, template: PoolTemplate, pod: Pod) -> str:
         number = 0

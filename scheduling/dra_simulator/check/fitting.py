@@ -1,29 +1,46 @@
-"""Claims that no node of the input, or made by it, could ever serve: the allocator asked with every device free."""
+"""Finds claims and extended resources that no node or instance type of the input could serve with all devices free.
 
-from collections.abc import Iterable, Iterator
+It runs the resource rules. Labels, taints, cpu and memory are left to `dra simulate`: an input often has only a part
+of the nodes, or only their slices.
+"""
 
-from dra_scheduling.allocation.allocation_outcomes import Impossible
-from dra_scheduling.allocation.allocator import survey
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Self
+
+import msgspec
+
 from dra_scheduling.allocation.claim_requests import parse_claim
-from dra_scheduling.allocation.claim_validation import INVALID_CLAIM, Called
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claim_validation import INVALID_CLAIM
+from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.basics.features import Features
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line, without_repeated_hints
-from dra_scheduling.devices import NodePlace, PoolIndex
+from dra_scheduling.basics.reasons import Refusal, fold, one_line, without_repeated_hints
+from dra_scheduling.basics.requirements import Requirements
+from dra_scheduling.basics.resources import Resources
+from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.fit.node_resources_fit import insufficient
-from dra_scheduling.fit.pod_class import ExtendedNeed, PodClass
-from dra_scheduling.inventory.machine import in_base_units
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.fit.dynamic_resources import DynamicResources
+from dra_scheduling.fit.extended_resources import ExtendedResources
+from dra_scheduling.fit.host import ResourceHost
+from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
+from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.rule import ResourceCheck
+from dra_scheduling.fit.rules import Rulebook, first_resource_refusal
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Node, Pod, PodSpec
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.provisioning.host_refusals import most_specific
+from dra_scheduling.provisioning.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.instance_types_host import InstanceTypesHost
 from dra_scheduling.provisioning.merge_refusals import NODE_POOL, RefusalSource, merge
-from dra_scheduling.provisioning.pending_pod import special_of
-from dra_scheduling.template_devices import Denied, DeviceHost, PodClaims, Published, SearchBudget, TemplateAllocator
+from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.planned_node import PlanContext, PlannedNode
+from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.template_devices import Published, SearchBudget, TemplateAllocator
 from dra_scheduling.wire import write_value
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.check.findings import Remarks, error, warning
@@ -31,36 +48,52 @@ from dra_simulator.check.pods import CONTAINERS
 from dra_simulator.check.supply import Supply, Types
 from dra_simulator.complete import World
 
-OF_ROOM = frozenset({"ResourceNotServed", "InsufficientResource"})
+
+class _IgnoreNativeResources(NodeResourcesFit):
+    """NodeResourcesFit for extended resources only."""
+
+    def fit(self, prepared: object, host: ResourceHost) -> Sequence[Refusal]:
+        extended = Resources({name: amount for name, amount in host.need.node.items() if is_extended_name(name)})
+        host.need = msgspec.structs.replace(host.need, node=extended)
+        return super().fit(prepared, host)
+
+
+DEVICE_RULES = Rulebook((ExtendedResources(), _IgnoreNativeResources(), DynamicResources()))
+
+
+class _AnyOffering(InstanceTypesHost):
+    """Instance types at their best: always available, and in the zone with the fewest DaemonSets."""
+
+    def select(self, offered: frozenset[str], types: int, requirements: Requirements) -> Self:
+        super().select(offered, types, requirements)
+        self._room = self._table.most_room
+        return self
+
+    def _available(self, _: Requirements) -> int:
+        return self.types
 
 
 class Fitting:
-    """The nodes of an input with all of their devices free, and those that could be made.
+    """The nodes and instance types of an input, without pods. Claims that can be served are cached by their spec."""
 
-    What they serve is remembered: many want the same.
-    """
-
-    __slots__ = ("_classes", "_features", "_index", "_ledger", "_nodes", "_places", "_pools", "_served", "_supply")
+    __slots__ = ("_devices", "_features", "_knows_devices", "_nodes", "_served", "_supply")
 
     def __init__(self, world: World, index: ClassIndex, features: Features, supply: Supply) -> None:
-        self._index = index
-        self._classes = index.classes
         self._features = features
-        self._ledger = Ledger()
-        self._pools = PoolIndex(features)
+        self._devices = ClaimDevices(PoolIndex(features), Ledger(), index)
         slices = world.of(ResourceSlice)
         for value in slices:
-            self._pools.apply(value)
+            self._devices.pools.apply(value)
         for rule in world.of(DeviceTaintRule):
-            self._pools.apply_rule(rule)
-        self._places = tuple(_places(world.of(Node), slices)) if slices else ()
-        self._nodes = {node.name: in_base_units(node.status.allocatable.items()) for node in world.of(Node)}
+            self._devices.pools.apply_rule(rule)
+        self._knows_devices = bool(slices)
+        self._nodes = [NodeState(node, {}) for node in world.of(Node) or _named_nodes(slices)]
         self._served: set[str] = set()
         self._supply = supply
 
     def remarks(self, name: str, spec: ResourceClaimSpec, path: str) -> Remarks:
         """Yield why the claim, called by this name, could not be served even on an empty cluster."""
-        parsed = parse_claim(name, spec, self._classes, self._features)
+        parsed = parse_claim(name, spec, self._devices.classes.classes, self._features)
         if isinstance(parsed, Refusal):
             grade = error if parsed.reason == INVALID_CLAIM else warning
             yield grade(path, f"is never served as it stands: {parsed.message}")
@@ -68,81 +101,55 @@ class Fitting:
         content = str(write_value(spec))
         if content in self._served:
             return
-        query = ClaimQuery((parsed,))
-        claim = ResourceClaim(metadata=ObjectMeta(name=name, uid=name), spec=spec)
-        against = _against(
-            (self._by_devices(query, place) for place in self._places),
-            ((one.pool, self._by_candidate(claim, name, one, one.table.everything)) for one in self._offers()),
-        )
-        if against:
-            yield warning(path, f"is never served by the devices of the input, all of them free: {against}")
-        else:
+        metadata = ObjectMeta(name=name, uid=name)
+        resolved = ResolvedClaims((PodClaim(name=name, claim=ResourceClaim(metadata=metadata, spec=spec)),))
+        pod_class = PodClass(Pod(metadata=metadata, spec=PodSpec()), resolved, (parsed,), rulebook=DEVICE_RULES)
+        found = list(self._remarks(pod_class, self._nodes if self._knows_devices else (), path))
+        if not found:
             self._served.add(content)
+        yield from found
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why the extended resources of a pod could not be served even on an empty cluster."""
-        pod_class = PodClass(pod, ResolvedClaims(), ())
-        places = self._places or [NodePlace(name=name, labels={}) for name in self._nodes]
+        return self._remarks(PodClass(pod, ResolvedClaims(), (), rulebook=DEVICE_RULES), self._nodes, CONTAINERS)
+
+    def _remarks(self, pod_class: PodClass, nodes: Iterable[NodeState], path: str) -> Remarks:
         against = _against(
-            (self._by_node(pod_class, place) for place in places),
-            ((one.pool, self._by_types(pod_class, one)) for one in self._offers()),
+            (self._on_node(pod_class, state) for state in nodes),
+            ((one.pool, self._on_types(pod_class, one)) for one in self._supply.tables() if one.table.everything),
         )
         if against:
-            yield warning(CONTAINERS, f"is never served by the devices of the input, all of them free: {against}")
+            yield warning(path, f"is never served by the devices of the input, all of them free: {against}")
 
-    def _offers(self) -> Iterator[Types]:
-        return (one for one in self._supply.tables() if one.table.everything)
+    def _on_node(self, pod_class: PodClass, state: NodeState) -> Refusal | None:
+        # Without any slice it is unknown what drivers publish.
+        checks = pod_class.resource_checks if self._knows_devices else pod_class.room_checks
+        return _proven_refusal(checks, NodeHost(pod_class, self._devices, SearchBudget()).visit(state))
 
-    def _by_devices(self, query: ClaimQuery, place: NodePlace) -> Refusal | None:
-        """Return why the node does not serve the claims; None where it does, or where nobody knows."""
-        answer = survey(query, place, self._pools, self._ledger)
-        return answer.refusal if isinstance(answer, Impossible) else None
-
-    def _by_node(self, pod_class: PodClass, place: NodePlace) -> Refusal | None:
-        """Return why the node does not serve the extended resources, by itself or by devices."""
-        room = self._nodes.get(place.name, {})
-        need = pod_class.need_on(frozenset(name for name in pod_class.extended if room.get(name, 0) > 0), self._index)
-        if isinstance(need, Refusal):
-            return need
-        for name in sorted(pod_class.extended):
-            if need.node.get(name) > room.get(name, 0):
-                return insufficient(name, need.node.get(name), room.get(name, 0), ClusterEvent.NODE)
-        # Without any slice nobody knows what drivers publish.
-        return self._by_devices(need.query, place) if need.query is not None and self._places else None
-
-    def _by_types(self, pod_class: PodClass, types: Types) -> Refusal | None:
-        """Return why no type of a NodePool serves the extended resources, by itself or by devices."""
-        table, refusals = types.table, []
-        for kind, members in table.by_offer(pod_class.extended):
-            need = pod_class.need_on(kind, self._index)
-            refusal = need if isinstance(need, Refusal) else self._by_kind(pod_class, need, types, members)
+    def _on_types(self, pod_class: PodClass, types: Types) -> Refusal | None:
+        devices, cluster = self._devices, self._supply.cluster
+        allocator = TemplateAllocator(
+            Published(devices.pools, frozenset()), devices.ledger, cluster.inventory.bindings()
+        )
+        spec = HostSpec(name=f"pool {types.pool}", origin=Origin.NEW, table=types.table, node_pool=types.pool)
+        host = _AnyOffering(
+            PlannedNode(spec, types.requirements, types.table.everything, {}),
+            PendingPod(pod_class.pod, pod_class, pod_class.resolved, devices.classes, self._features),
+            PlanContext.of(cluster, allocator, SearchBudget()),
+        )
+        refusals = []
+        for offered, members in host.by_offer():
+            refusal = _proven_refusal(pod_class.resource_checks, host.select(offered, members, types.requirements))
             if refusal is None:
                 return None
             refusals.append(refusal)
-        return max(refusals, key=lambda refusal: refusal.reason not in OF_ROOM)
+        return most_specific(refusals)
 
-    def _by_kind(self, pod_class: PodClass, need: ExtendedNeed, types: Types, members: int) -> Refusal | None:
-        for name in sorted(pod_class.extended):
-            wanted = need.node.get(name)
-            fitting = members & types.table.most_room.fitting({name: wanted})
-            if not fitting:
-                return insufficient(name, wanted, types.table.most_room.most(name, members), ClusterEvent.NODE)
-            members = fitting
-        if need.query is None or need.special is None:
-            return None
-        special = special_of(pod_class.pod, need.special)
-        return self._by_candidate(special, need.query.claims[-1].title, types, members)
 
-    def _by_candidate(self, claim: ResourceClaim, name: Called, types: Types, members: int) -> Refusal | None:
-        """Return why none of these types has devices for the claim; None where one has, or where nobody knows."""
-        claims = PodClaims([claim], self._classes, self._features, {claim.key: name})
-        allocator = TemplateAllocator(
-            Published(self._pools, frozenset()), self._ledger, self._supply.cluster.inventory.bindings()
-        )
-        candidates = types.table.candidates(members)
-        candidate = DeviceHost.of_node_claim(f"pool {types.pool}", types.requirements, candidates, types.pool)
-        answer = allocator.allocate(claims, candidate, SearchBudget())
-        return answer.refusal if isinstance(answer, Denied) else None
+def _proven_refusal(checks: Iterable[ResourceCheck], host: ResourceHost) -> Refusal | None:
+    """Return the first refusal, unless it only means that the search ran out of budget."""
+    refusal = first_resource_refusal(checks, host)
+    return None if host.is_undecided else refusal
 
 
 def _against(of_nodes: Iterable[Refusal | None], of_types: Iterable[tuple[str, Refusal | None]]) -> str:
@@ -162,17 +169,11 @@ def _against(of_nodes: Iterable[Refusal | None], of_types: Iterable[tuple[str, R
     return without_repeated_hints("; ".join((*texts, *(one.message for one in types))), (*nodes, *types))
 
 
-def _places(nodes: tuple[Node, ...], slices: tuple[ResourceSlice, ...]) -> Iterator[NodePlace]:
-    """Yield the nodes; where the input has none, those that its slices name.
-
-    Nothing is yielded where slices select nodes by labels that nobody knows.
-    """
-    if nodes:
-        yield from (NodePlace(name=node.name, labels=node.metadata.labels) for node in nodes)
-        return
+def _named_nodes(slices: tuple[ResourceSlice, ...]) -> Iterator[Node]:
+    """Yield the nodes that the slices name; nothing if a slice selects nodes by labels, which are unknown."""
     specs = [value.spec for value in slices]
-    if any(spec.node_selector or any(device.node_selector for device in spec.devices) for spec in specs):
+    if not specs or any(spec.node_selector or any(device.node_selector for device in spec.devices) for spec in specs):
         return
     names = {spec.node_name for spec in specs} | {device.node_name for spec in specs for device in spec.devices}
     named = sorted(names - {""}) or [""]
-    yield from (NodePlace(name=name, labels={HOSTNAME: name}) for name in named)
+    yield from (Node(metadata=ObjectMeta(name=name, labels={HOSTNAME: name})) for name in named)

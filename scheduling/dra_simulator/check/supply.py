@@ -15,10 +15,10 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.nodeclaims import pool_faults
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.provisioning.host_refusals import values_text
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_simulator.check.findings import Remarks, error, warning
 from dra_simulator.complete import World
-from dra_simulator.launch.host_views import values_text
 
 TEMPLATE = "$.spec.template.spec"
 MOST_TOLD = 3

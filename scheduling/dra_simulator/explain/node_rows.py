@@ -1,23 +1,20 @@
-"""What one node says to a pod: everything that it has against it, where scheduling stops at the first thing."""
+"""One row of an explanation for each node: the refusals of all rules, where scheduling stops at the first."""
 
 from collections.abc import Hashable, Iterable, Iterator
 from enum import StrEnum
 
 import msgspec
 
-from dra_scheduling.allocation.allocation_outcomes import Chosen
-from dra_scheduling.allocation.allocator import survey
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.evaluate import ClaimDevices, Evaluator
-from dra_scheduling.fit.node_resources_fit import room_refusals
-from dra_scheduling.fit.pod_class import ExtendedNeed, PodClass
-from dra_scheduling.fit.ranking import Fit
-from dra_scheduling.fit.rules import refusals
+from dra_scheduling.fit.dynamic_resources import DynamicResources
+from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
+from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.rules import refusals, resource_refusals
 from dra_scheduling.state.node_state import NodeState
-from dra_simulator.explain.request_counts import RequestCount, counts_of, missing_of, progress_of
+from dra_simulator.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
 
 PASSING = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
@@ -100,27 +97,21 @@ class NodeGroup(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def view_of(cluster: Cluster, pod_class: PodClass, state: NodeState, budget: SearchBudget) -> NodeView:
-    """Return what the node says; `budget` is what is left of the steps for the whole pod."""
-    node = state.node
-    found = list(refusals(pod_class.checks, state))
-    need = pod_class.need_on(state.offered, cluster.classes)
-    served = tuple(_served(cluster, pod_class, state))
-    if isinstance(need, Refusal):
-        return NodeView(node=node.name, obstacles=(*found, need), served=served)
-    obstacles = (*found, *room_refusals(need.node, state.free, state.allocatable))
-    shortage, steps = _shortage(cluster, need, state, budget)
-    if not obstacles and shortage is None:
-        # What is left is the room that the devices themselves take.
-        devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
-        verdict = Evaluator(pod_class, cluster.nodes, devices, budget).evaluate_node(state)
-        shortage = None if isinstance(verdict, Fit) else verdict.refusal
-    requests: tuple[RequestCount, ...] = ()
-    if need.query is not None:
-        requests = counts_of(
-            need.query, SearchSpace(cluster.pools.on_node(state.place), cluster.ledger), cluster.ledger
-        )
+    """Return all refusals of the node; `budget` is what is left of the search steps for the whole pod."""
+    host = NodeHost(pod_class, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes), budget).visit(state)
+    obstacles, shortage = list(refusals(pod_class.checks, state)), None
+    for rule, refusal in resource_refusals(pod_class.resource_checks, host):
+        if isinstance(rule, DynamicResources | NodeAllocatableResources):
+            shortage = shortage or refusal
+        else:
+            obstacles.append(refusal)
     return NodeView(
-        node=node.name, obstacles=obstacles, shortage=shortage, served=served, requests=requests, steps=steps
+        node=state.node.name,
+        obstacles=tuple(obstacles),
+        shortage=shortage,
+        served=tuple(_served(cluster, pod_class, state)),
+        requests=counts_on(pod_class, host, cluster.pools.on_node(state.place), cluster.ledger),
+        steps=host.steps,
     )
 
 
@@ -136,16 +127,6 @@ def folded(views: Iterable[NodeView]) -> tuple[NodeGroup, ...]:
         for same in equivalent.values()
     ]
     return tuple(sorted(groups, key=lambda group: (group.view.distance, group.view.node)))
-
-
-def _shortage(
-    cluster: Cluster, need: ExtendedNeed, state: NodeState, budget: SearchBudget
-) -> tuple[Refusal | None, int]:
-    """Return what the devices lack, and the steps that it took to know."""
-    if need.query is None:
-        return None, 0
-    answer = survey(need.query, state.place, cluster.pools, cluster.ledger, budget.share)
-    return (None if isinstance(answer, Chosen) else answer.refusal), answer.steps
 
 
 def _served(cluster: Cluster, pod_class: PodClass, state: NodeState) -> Iterator[Served]:

@@ -8,10 +8,13 @@ import msgspec
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.allocation.flat_requests import FlatRequest
 from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import Ledger
+from dra_scheduling.fit.host import ResourceHost
+from dra_scheduling.fit.pod_class import PodClass
 
 TAKEN, NO_ROOM, NO_COUNTERS = "taken", "no room", "no counters"
 
@@ -60,6 +63,16 @@ class RequestCount(msgspec.Struct, frozen=True, kw_only=True):
             return max(self.wanted - self.available, 0)
         kept = self.needing_feature + self.tainted + self.taken + self.without_room + self.without_counters
         return kept + self.pool_not_ready or int(not self.available)
+
+
+def counts_on(
+    pod_class: PodClass, host: ResourceHost, pools: tuple[PoolOnNode, ...], ledger: Ledger
+) -> tuple[RequestCount, ...]:
+    """Return the counts for each request that the pods have on a host with these pools."""
+    need = pod_class.needs.on(host.offered, host.classes)
+    if isinstance(need, Refusal) or need.query is None:
+        return ()
+    return counts_of(need.query, SearchSpace(pools, ledger), ledger)
 
 
 def counts_of(query: ClaimQuery, board: SearchSpace, ledger: Ledger) -> tuple[RequestCount, ...]:

@@ -62,7 +62,7 @@ def single_changes(cluster: Cluster, pod_class: PodClass, view: NodeView) -> tup
         remedies = [remedy for refusal in view.obstacles if (remedy := _remedy(refusal))]
         return tuple(remedies) if len(view.obstacles) == 1 else ()
     state = cluster.nodes[view.node]
-    need = pod_class.need_on(state.offered, cluster.classes)
+    need = pod_class.needs.on(state.offered, cluster.classes)
     if view.obstacles or isinstance(need, Refusal) or need.query is None:
         return ()
     trial = ChangeTrial(cluster, cluster.pools.on_node(state.place), need.query.claims)

@@ -1,41 +1,36 @@
-"""What every NodePool would say to a pod, instance type by instance type: all reasons, where planning stops at one."""
+"""The refusals of all rules for each instance type of each NodePool, where planning stops at the first."""
 
 from collections.abc import Hashable, Iterable, Iterator
+from typing import ClassVar
 
 import msgspec
 
-from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.basics.requirements import Requirement, Requirements
-from dra_scheduling.basics.resources import Resources, amount_text
+from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import Ledger
-from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.fit.pod_class import ExtendedNeed
-from dra_scheduling.fit.rules import refusals
+from dra_scheduling.fit.rules import resource_refusals
 from dra_scheduling.instancetypes import InstanceTypeFault, expand
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
-from dra_scheduling.inventory.machine_room import MachineRoom
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
-from dra_scheduling.provisioning.host_rules import PlannedHost, as_host_refusal
+from dra_scheduling.provisioning.host_refusals import values_text
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.instance_types_host import InstanceTypesHost, conflicts
+from dra_scheduling.provisioning.merge_refusals import REQUIREMENTS_CONFLICT
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.offering_backoff import refusal_of
 from dra_scheduling.provisioning.open_domains import in_open_domains
-from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.pending_pod_checks import ask
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.provisioning_result import Nomination
-from dra_scheduling.state.host_ports import daemon_port_refusal
-from dra_scheduling.template_devices import Allotment
-from dra_simulator.explain.request_counts import RequestCount, counts_of, missing_of, progress_of
+from dra_simulator.explain.request_counts import RequestCount, counts_on, missing_of, progress_of
 
 PASSING = frozenset({"LimitReached", "DevicesNotPublished", "NoOffering"})
 """Reasons that time alone may take away."""
-ANY_VARIANT = Variant(requirements=())
 
 
 class TypeView(msgspec.Struct, frozen=True, kw_only=True):
@@ -124,6 +119,30 @@ def explain_provisioning(cluster: Cluster, pod: Pod, now: str) -> ProvisioningEx
         )
 
 
+class _OneType(InstanceTypesHost):
+    """A new node of a single instance type. Its messages carry the figures, because rows are grouped by message."""
+
+    is_one_machine: ClassVar[bool] = True
+
+    def shortage(self, name: str, wanted: int, free: int) -> Refusal:
+        text = f"insufficient {name}, needs {amount_text(name, wanted)} and has {amount_text(name, free)} for pods"
+        return _refusal("InsufficientResource", text, found=free)
+
+    def _available(self, requirements: Requirements) -> int:
+        # The table would price all of its types, once for each type.
+        (machine,) = self._table.members(self.types)
+        return 0 if machine.price_within(requirements) is None else self.types
+
+    def _conflict(self, wanted: Requirement, known: Requirement) -> Refusal:
+        return _conflict("the pod requires", wanted, "it has", known)
+
+    def _no_offering(self, _: Variant) -> Refusal:
+        return _refusal("NoOffering", "no offering of it is available")
+
+    def _no_offering_near_devices(self) -> Refusal:
+        return _refusal("NoOffering", "no offering of it is available where the devices are")
+
+
 class Surveyor:
     """Asks for one pod; the cluster must not change meanwhile."""
 
@@ -175,11 +194,8 @@ class Surveyor:
     def _view(
         self, template: PoolTemplate, table: MachineTable, bit: int, machine: Machine, of_pool: list[Refusal]
     ) -> TypeView:
+        asked, context = self._asked, self._planner.hosts.context
         known = template.requirements.narrowed(machine.requirements)
-        need = _need(machine, self._asked, self._cluster.classes)
-        wanted = self._nearest_wishes(known)
-        conflicts = list(_conflicts(wanted, known))
-        within = known if conflicts or wanted is None else known.narrowed(wanted)
         spec = HostSpec(
             name=f"{template.name}/{bit}",
             origin=Origin.NEW,
@@ -187,57 +203,30 @@ class Surveyor:
             node_pool=template.name,
             taints=template.taints,
         )
-        found = [*of_pool, *self._of_rules(spec, within), *self._of_domains(spec, bit, within), *conflicts]
-        if machine.price_within(within) is None:
-            found.append(_refusal("NoOffering", "no offering of it is available"))
-        holding = table.holding_port(self._asked.pod_class.ports, within)
-        found += [daemon_port_refusal(*taken) for taken, machines in holding.items() if machines & bit]
-        requests: tuple[RequestCount, ...] = ()
-        if isinstance(need, Refusal):
-            found.append(need)
-        else:
-            found += _room(table.room(within), bit, need.node)
-            found += self._devices(spec, bit, within, need)
-            if need.query is not None:
-                requests = counts_of(need.query, SearchSpace(machine.devices.devices.pools, Ledger()), Ledger())
-        price = machine.price_within(template.requirements)
+        node, variant = PlannedNode(spec, known, bit, {}), self._nearest_variant(known)
+        host, point = _OneType(node, asked, context), len(context.journal)
+        found = [*of_pool, *host.label_refusals(variant)]
+        node.requirements = host.requirements
+        if isinstance(closed := in_open_domains(node, asked, variant), Refusal):
+            found.append(closed)
+        found += host.type_refusals(variant)
+        host.select(node.kind_of(asked.pod_class.extended), bit, host.requirements)
+        found += [refusal for _, refusal in resource_refusals(asked.pod_class.resource_checks, host)]
+        # The next type gets the whole budget, and the shared devices that this one's DaemonSets took.
+        context.journal.rollback(point)
+        context.effort.of_pod = 0
         return TypeView(
-            node_pool=template.name, name=machine.name, price=price, refusals=tuple(found), requests=requests
+            node_pool=template.name,
+            name=machine.name,
+            price=machine.price_within(template.requirements),
+            refusals=tuple(found),
+            requests=counts_on(asked.pod_class, host, machine.devices.devices.pools, Ledger()),
         )
 
-    def _of_rules(self, spec: HostSpec, within: Requirements) -> Iterator[Refusal]:
-        host = PlannedHost(spec, within, frozenset())
-        return map(as_host_refusal, refusals(self._asked.checks, host))
-
-    def _of_domains(self, spec: HostSpec, bit: int, within: Requirements) -> Iterator[Refusal]:
-        """Yield why no group of nodes is open that a node of the type could be in, for rules that look across nodes."""
-        if self._asked.domain_checks:
-            choices = in_open_domains(PlannedNode(spec, within, bit, {}), self._asked, ANY_VARIANT)
-            yield from (choices,) if isinstance(choices, Refusal) else ()
-
-    def _nearest_wishes(self, known: Requirements) -> tuple[Requirement, ...] | None:
-        """Return what the pod demands, of terms of which one is enough the one that conflicts least."""
-        demanded = [one for one in self._asked.variants if not one.avoids] or list(self._asked.variants)
-        choices = [one.requirements for one in demanded if one.requirements is not None]
-        return min(choices, key=lambda wanted: len(list(_conflicts(wanted, known))), default=None)
-
-    def _devices(self, spec: HostSpec, bit: int, within: Requirements, need: ExtendedNeed) -> Iterator[Refusal]:
-        claims = self._asked.claims(need)
-        if claims is None:
-            return
-        context, table = self._planner.hosts.context, spec.table
-        if bit & context.daemons.reserve(spec, within, bit).contested_within(within):
-            yield _refusal("DaemonSetsContend", "its DaemonSets ask for more devices than there are")
-        answer = context.allocator.allocate(claims, spec.candidate(within, bit), context.budget)
-        context.allocator.retain(spec.name, ())
-        if not isinstance(answer, Allotment):
-            yield answer.refusal
-        elif not bit & table.offered(within.narrowed(answer.requirements)):
-            yield _refusal("NoOffering", "no offering of it is available where the devices are")
-        elif context.of_node is not None:
-            shares = context.of_node.shares(self._asked, need, spec, bit, answer)
-            for share in shares.values():
-                yield from (share,) if isinstance(share, Refusal) else _room(table.room(within), bit, share)
+    def _nearest_variant(self, known: Requirements) -> Variant:
+        """Return the variant without preferences that has the fewest conflicts with these labels."""
+        required = (one for one in self._asked.variants if not one.avoids)
+        return min(required, key=lambda one: (one.requirements is None, len(conflicts(one.requirements or (), known))))
 
     def _left_out(self, template: PoolTemplate, listed: set[str]) -> Iterator[TypeView]:
         """Yield the types of the node class that the pool does not take, and those that are not valid."""
@@ -249,8 +238,11 @@ class Surveyor:
             if isinstance(expanded, tuple):
                 yield _invalid(template, name, expanded)
                 continue
-            needs = tuple(expanded.requirements.by_key.values())
-            refusals = tuple(_conflicts(needs, template.requirements, "the NodePool has"))
+            known = template.requirements
+            refusals = tuple(
+                _conflict("nodes have", one, "the NodePool has", known.of(one.key))
+                for one in conflicts(expanded.requirements.by_key.values(), known)
+            )
             yield TypeView(node_pool=template.name, name=expanded.name, refusals=refusals, is_foreign=True)
 
 
@@ -270,43 +262,8 @@ def _price(view: TypeView) -> tuple[bool, float, str]:
     return view.price is None, view.price or 0.0, view.name
 
 
-def _need(machine: Machine, asked: PendingPod, classes: ClassIndex) -> ExtendedNeed | Refusal:
-    offered = frozenset(name for name in asked.pod_class.extended if machine.allocatable.get(name, 0) > 0)
-    return asked.pod_class.need_on(offered, classes)
-
-
-def _room(room: MachineRoom, bit: int, need: Resources) -> Iterator[Refusal]:
-    for name, amount in need.items():
-        most = room.most(name, bit)
-        if most < amount:
-            text = f"insufficient {name}, needs {amount_text(name, amount)} and has {amount_text(name, most)} for pods"
-            yield _refusal("InsufficientResource", text, found=most)
-
-
-def _conflicts(
-    wanted: tuple[Requirement, ...] | None, known: Requirements, theirs: str = "it has"
-) -> Iterator[Refusal]:
-    if wanted is None:
-        yield _refusal("NodeAffinityMismatch", "the pod wants a node by its name, which a new one cannot have")
-        return
-    for one in wanted:
-        if known.conflict((one,)) is not None:
-            has = values_text(known.of(one.key))
-            who = "the pod requires" if theirs == "it has" else "nodes have"
-            yield _refusal("RequirementsConflict", f"{who} {one.key} {values_text(one)}, {theirs} {has}")
-
-
-def values_text(requirement: Requirement) -> str:
-    """Return the values of a label in words."""
-    if requirement.above is not None or requirement.below is not None:
-        # Whole numbers: `Gt 3` and `Gte 4` mean the same, and one wording is right for both.
-        least = [f"at least {requirement.above + 1}"] if requirement.above is not None else []
-        most = [f"at most {requirement.below - 1}"] if requirement.below is not None else []
-        return " and ".join(least + most)
-    listed = " or ".join(sorted(requirement.values))
-    if requirement.excludes:
-        return f"other than {listed}" if listed else "of any value"
-    return listed or "absent"
+def _conflict(who: str, wanted: Requirement, other: str, known: Requirement) -> Refusal:
+    return _refusal(REQUIREMENTS_CONFLICT, f"{who} {wanted.key} {values_text(wanted)}, {other} {values_text(known)}")
 
 
 def _invalid(template: PoolTemplate, name: str, faults: tuple[InstanceTypeFault, ...]) -> TypeView:

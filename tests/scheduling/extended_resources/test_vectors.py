@@ -5,7 +5,6 @@ from dra_builders.values import container, device_class, node, pod
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import Split, split
-from dra_scheduling.fit.node_resources_fit import room_refusals
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.node_state import NodeState, charge_of
 
@@ -26,7 +25,7 @@ def classes() -> ClassIndex:
 
 def fits(value: Pod, state: NodeState) -> bool:
     choice = split(pod_requests(value), state.offered, classes())
-    return isinstance(choice, Split) and not room_refusals(choice.node, state.free, state.allocatable)
+    return isinstance(choice, Split) and choice.node.has_room_in(state.free)
 
 
 def placed(state: NodeState, pods: list[Pod]) -> list[Pod]:

@@ -1,11 +1,27 @@
 import pytest
 
-from dra_scheduling.basics.reasons import ClusterEvent, fold, one_line
+from dra_builders.values import node, pod
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line
 from dra_scheduling.basics.resources import Resources
-from dra_scheduling.fit.node_resources_fit import room_refusals
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
+from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.state.node_state import NodeState
 
 GI = 2**30
 NODE = {"cpu": 4000, "memory": 16 * GI, "pods": 110, "example.com/gpu": 4}
+
+
+def room_refusals(requests: Resources, free: dict[str, int], allocatable: dict[str, int]) -> tuple[Refusal, ...]:
+    cluster, state = Cluster(), NodeState(node("n"), {})
+    state.free, state.allocatable = free, allocatable
+    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    host = NodeHost(PodClass(pod("p"), ResolvedClaims(), ()), devices, SearchBudget())
+    return tuple(NodeResourcesFit().fit(None, host.visit(state, ExtendedNeed(node=requests))))
 
 
 def test_a_pod_that_fits_is_not_refused() -> None:

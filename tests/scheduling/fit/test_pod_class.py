@@ -6,7 +6,8 @@ from dra_builders.values import claim, container, driver_class, pod, request
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
-from dra_scheduling.fit.pod_class import KEPT_CLASSES, ExtendedNeed, PodClass, PodClassCache
+from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.model.pods import Pod, Volume
 
 
@@ -45,7 +46,7 @@ def test_pods_that_ask_for_the_same_devices_share_the_answers_of_nodes() -> None
         assert isinstance(resolved, ResolvedClaims)
         found = world.pod_classes.class_of(wanting(cpu), resolved, world.classes)
         assert isinstance(found, PodClass)
-        need = found.need_on(frozenset(), world.classes)
+        need = found.needs.on(frozenset(), world.classes)
         assert isinstance(need, ExtendedNeed)
         asked.append(need.query)
     first, same, other = asked

@@ -1,7 +1,8 @@
 import msgspec
 
 from dra_builders.values import labelled, node, pod
-from dra_scheduling.fit.preferences import avoided_taints, preferred_weight
+from dra_scheduling.fit.node_affinity import preferred_weight
+from dra_scheduling.fit.taint_toleration import avoided_taints
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm, Taint, Toleration
 from dra_scheduling.model.pods import Affinity, NodeAffinity, PodSpec
 

@@ -1,23 +1,31 @@
 """A rule that is added to the rulebook has its say wherever pods and nodes meet, and nothing else is changed for it."""
 
+from collections.abc import Sequence
 from typing import ClassVar
 
-from dra_builders.values import node, pod
+import pytest
+
+from dra_builders.values import container, node, pod
 from dra_cases.turns import NOW, Play
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
+from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.rule import Host, Rule, RuleView, Wanted, refused
+from dra_scheduling.fit.rule import ResourceRule, Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.rules import RULES
+from dra_scheduling.fit.score_profiles import PROFILES, RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.planner import plan
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 from dra_simulator.explain.explain_pod import explain_with_supply
 from dra_simulator.explain.node_rows import view_of
+from dra_simulator.launch.host_tables import types_of
 
 TENANT = "example.com/namespace"
 EXPERIMENT = "example.com/experiment"
@@ -60,6 +68,44 @@ class NoExperiments(Rule[str]):
         if any(taint.key == prepared for taint in host.node.spec.taints):
             return refused("Experiment", "part of an experiment")
         return None
+
+
+class Headroom(ResourceRule[Resources]):
+    """Requires 6 free cpus, whatever the pod requests, except on hosts labelled as experiments."""
+
+    name: ClassVar[str] = "Headroom"
+
+    def signature(self, pod: Pod) -> object:
+        return None
+
+    def prepare(self, wanted: Wanted, _: RuleView) -> Resources:
+        return Resources({"cpu": 6000})
+
+    def fit(self, prepared: Resources, host: ResourceHost) -> Sequence[Refusal]:
+        passes = EXPERIMENT in host.place.node.metadata.labels or host.require_room(prepared)
+        return () if passes else (refused("NoHeadroom", "no headroom"),)
+
+
+class PreferExperiments(Rule[None]):
+    """Prefers nodes labelled as experiments, and refuses all pods while `refusal` is set."""
+
+    name: ClassVar[str] = "PreferExperiments"
+    refusal: Refusal | None = None
+
+    def signature(self, pod: Pod) -> object:
+        return None
+
+    def prepare(self, wanted: Wanted, _: RuleView) -> Refusal | None:
+        return self.refusal
+
+    def score(self, wanted: Wanted, _: RuleView) -> RuleScore:
+        return RuleScore(count=lambda one: EXPERIMENT in one.state.node.metadata.labels, weight=1)
+
+
+def outcome_of(cluster: Cluster, item: Pod) -> str:
+    cluster.apply(item)
+    (outcome,) = schedule(cluster, [item]).outcomes
+    return outcome.node if isinstance(outcome, Assignment) else outcome.message
 
 
 def tenants() -> Cluster:
@@ -157,3 +203,54 @@ def test_explain_tells_an_added_rule_of_nodes_and_of_instance_types() -> None:
     assert story.supply is not None
     (types,) = story.supply.groups
     assert [one.reason for one in types.view.refusals] == ["UntoleratedTaint", "Experiment", "RequirementsConflict"]
+
+
+def test_an_added_resource_rule_tells_nodes_with_equal_room_apart() -> None:
+    cluster = Cluster(rules=(*RULES, Headroom()))
+    cluster.apply(node("n1", allocatable={"cpu": "4"}))
+    assert outcome_of(cluster, pod("p")) == "0/1 nodes fit: on 1: no headroom"
+    cluster.apply(node("n2", allocatable={"cpu": "4"}, labels={EXPERIMENT: "yes"}))
+    cluster.forget_answers()
+    assert outcome_of(cluster, pod("p")) == "n2"
+
+
+def test_an_added_resource_rule_narrows_the_instance_types_of_a_plan() -> None:
+    play = Play()
+    play.cluster = Cluster(rules=(*RULES, Headroom()))
+    play.add({"pools": {"default": {}}, "types": {"small": {"cpu": 4}, "large": {"cpu": 8}}, "pods": {"p": {}}})
+    (claim,) = plan(play.cluster, play.cluster.pending()).created
+    assert types_of(claim) == ("large",)
+
+
+def test_explain_continues_to_an_added_resource_rule_on_nodes_and_instance_types() -> None:
+    play = Play()
+    play.cluster = Cluster(rules=(*RULES, Headroom()))
+    play.add({"pools": {"default": {}}, "types": {"small": {"cpu": 4}}})
+    large = pod("p", container(requests={"cpu": "5"}))
+    play.cluster.apply(node("n1", allocatable={"cpu": "4"}))
+    play.cluster.apply(large)
+    found = explain_with_supply(play.cluster, large, NOW)
+    assert found.supply is not None
+    for refusals in (found.nodes[0].view.refusals, found.supply.groups[0].view.refusals):
+        assert [one.reason for one in refusals] == ["InsufficientResource", "NoHeadroom"]
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_the_score_of_an_added_rule_counts_in_every_profile(profile: str) -> None:
+    cluster = Cluster(rules=(*RULES, PreferExperiments()), profile=PROFILES[profile])
+    cluster.apply(node("n1"))
+    cluster.apply(node("n2", labels={EXPERIMENT: "yes"}))
+    assert outcome_of(cluster, pod("p")) == "n2"
+
+
+def test_a_refusal_from_prepare_holds_for_all_hosts_and_is_not_cached() -> None:
+    rule, play = PreferExperiments(), Play()
+    rule.refusal = refused("Frozen", "scheduling is frozen")
+    cluster = play.cluster = Cluster(rules=(*RULES, rule))
+    play.add({"pools": {"default": {}}, "types": {"t": {}}})
+    cluster.apply(node("n1"))
+    assert outcome_of(cluster, pod("p")) == "scheduling is frozen"
+    assert [one.message for one in plan(cluster, cluster.pending()).refused] == ["no new node: scheduling is frozen"]
+    assert [one.reason for one in explain_with_supply(cluster, pod("p"), NOW).reasons] == ["Frozen"]
+    rule.refusal = None
+    assert outcome_of(cluster, pod("p")) == "n1"

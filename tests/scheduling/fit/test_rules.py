@@ -31,7 +31,7 @@ def affine(selector: NodeSelector) -> Pod:
 
 
 def is_choosy(value: Pod) -> bool:
-    return any(check.rule.minds_plain_hosts for check in prepare(RULES, BarePod(value)))
+    return any(check.rule.minds_plain_hosts for check in prepare(RULES, BarePod(value)).checks)
 
 
 def message(value: Pod, where: Node) -> str | None:

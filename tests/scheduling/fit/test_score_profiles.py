@@ -10,12 +10,16 @@ from msgspec.structs import replace
 
 from dra_builders.values import container, node, pod
 from dra_operator.settings import ScoreProfile
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.fit.preferences import avoided_taints, preferred_weight
-from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK, PROFILES
+from dra_scheduling.fit.node_affinity import preferred_weight
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.rules import Rulebook
+from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK, PROFILES, Tiers, Weights
 from dra_scheduling.fit.score_terms import FeasibleNode, balanced_allocation, least_allocated
+from dra_scheduling.fit.taint_toleration import avoided_taints
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import (
     NodeSelectorRequirement,
@@ -169,13 +173,17 @@ def _assigned(cluster: Cluster, pods: Iterable[Pod]) -> list[Assignment]:
 
 
 def test_the_page_has_every_term_of_every_profile_with_its_weight() -> None:
+    weighted, packed = (
+        PodClass(_preferring("p", 1), ResolvedClaims(), (), rulebook=Rulebook(profile=one)).profile
+        for one in (KUBE_SCHEDULER, PACK)
+    )
+    assert isinstance(weighted, Weights)
+    assert isinstance(packed, Tiers)
     rows = re.findall(r"^\| `(\w+)` \| ([^|]*) \| ([^|]*) \| (\d) \|", PAGE, re.MULTILINE)
 
-    assert [(name, int(weight)) for name, _, _, weight in rows] == [
-        (one.plugin, one.weight) for one in KUBE_SCHEDULER.terms
-    ]
+    assert [(name, int(weight)) for name, _, _, weight in rows] == [(one.plugin, one.weight) for one in weighted.terms]
     tiers = re.findall(r"^\| (\d) \| `(\w+)` \|", PAGE, re.MULTILINE)
-    assert tiers == [(str(number), name) for number, name in enumerate(PACK.terms, 1)]
+    assert tiers == [(str(number), name) for number, name in enumerate(packed.terms, 1)]
 
 
 def test_operator_and_simulator_know_every_profile() -> None:

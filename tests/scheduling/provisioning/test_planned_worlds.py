@@ -12,8 +12,7 @@ from dra_cases.planning import Json
 from dra_cases.turns import Play, Turn, steps_of, unlike
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import PlanOptions
-from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.pending_pod_checks import ask
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planner import Planner, planning_order
 
 FOLDER = Path(__file__).parent

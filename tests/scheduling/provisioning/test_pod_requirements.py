@@ -15,7 +15,7 @@ def of(said: Json) -> tuple[Variant, ...]:
 
 
 def variants_of(pod: Pod) -> tuple[Variant, ...]:
-    return variants(pod, demands(prepare(RULES, BarePod(pod))))
+    return variants(pod, demands(prepare(RULES, BarePod(pod)).checks))
 
 
 def held(said: Json) -> list[tuple[list[str], bool]]:

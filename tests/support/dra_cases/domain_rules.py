@@ -6,7 +6,8 @@ from typing import ClassVar
 from weakref import WeakValueDictionary
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.fit.rule import DomainRule, Host, RuleView, Wanted
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.rule import DomainRule, RuleView, Wanted
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.domains import Domains
 

@@ -1,0 +1,90 @@
+"""A place for a pod, as rules see it: an existing node, or a set of instance types that a NodeClaim may become.
+
+`Host` has what does not depend on the machine: labels, taints and ports. `ResourceHost` adds room and devices. Its
+implementations are `fit/node_host.py` and `provisioning/instance_types_host.py`.
+"""
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping, Sequence
+from typing import ClassVar, NamedTuple, Protocol
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.resources import Resources
+from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.model.node_selectors import NodeSelectorTerm
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.host_ports import HostPort
+
+
+class Host(Protocol):
+    """What rules read of a place for pods: a node, one that is being set up, or one that is only planned."""
+
+    @property
+    def node(self) -> Node:
+        """The node with the labels that are known; those of a node that is not there yet may become more."""
+
+    @property
+    def used_ports(self) -> frozenset[HostPort]:
+        """The host ports that are taken."""
+
+    def meets(self, term: NodeSelectorTerm) -> bool:
+        """Whether the term holds for the host; for one whose labels are open, whether it still can."""
+
+
+class MachineDevices(NamedTuple):
+    """The devices that a pod's claims get on one class of machines, or why the pod must not use them."""
+
+    machine: str
+    uses: Sequence[ClaimUse] | Refusal
+    device_of: DeviceLookup
+
+
+class ResourceHost(ABC):
+    """The room and devices of a host while one pod is evaluated; also kube-scheduler's CycleState for that host.
+
+    A host stands for one or more machines. Each method that succeeds drops the machines that fail. A method that fails
+    drops none, so that an explanation can continue with the next rule. Nothing is reserved.
+    """
+
+    is_one_machine: ClassVar[bool] = True
+    """Whether it always stands for a single machine, so that a shortage has exact figures."""
+
+    pod: Pod
+    classes: ClassIndex
+    offered: frozenset[str]
+    """The resources that all of its machines offer themselves, at least those that are extended ones of the pod."""
+    need: ExtendedNeed
+    """What the pod needs here. It starts as the pod's requests; ExtendedResources turns some of them into a claim."""
+    is_undecided = False
+    """Whether the search for devices ran out of budget, so that its refusal proves nothing."""
+
+    @property
+    @abstractmethod
+    def place(self) -> Host:
+        """The labels, taints and ports of the host."""
+
+    @abstractmethod
+    def require_room(self, requests: Resources) -> bool:
+        """Keep the machines that have room for the requests; return whether there are any."""
+
+    @abstractmethod
+    def most_free(self, name: str) -> int:
+        """Return the largest free amount of a resource on any machine, in base units."""
+
+    @abstractmethod
+    def shortage(self, name: str, wanted: int, free: int) -> Refusal:
+        """Return the refusal for too little of a resource, with the events that could help on this kind of host."""
+
+    @abstractmethod
+    def require_devices(self) -> Refusal | None:
+        """Keep the machines that have devices for all claims of `need`; return the reason if there are none."""
+
+    @abstractmethod
+    def found_devices(self) -> Iterable[MachineDevices]:
+        """Return what `require_devices` found; devices that take nothing of their node may be left out."""
+
+    @abstractmethod
+    def require_totals(self, totals: Mapping[str, Resources | Refusal]) -> bool:
+        """Like `require_room`, with other requests for each class of machines. Classes that are not named stay."""
