@@ -38,3 +38,14 @@ def reasons(world: Json) -> list[str]:
 )
 def test_a_type_says_what_it_has_against_the_pod(world: Json, expected: list[str]) -> None:
     assert reasons({**world, "pods": {"p": {"cpu": 3, "wants": ["r"]}}}) == expected
+
+
+def test_a_type_names_the_daemonset_that_holds_its_device() -> None:
+    wants = {"wants": ["r"]}
+    (reason,) = reasons({"types": {"t": {"devices": {"a": 1}}}, "daemons": {"agent": wants}, "pods": {"p": wants}})
+    assert "besides those of DaemonSet kube-system/agent" in reason
+
+
+def test_a_type_counts_the_cpu_that_devices_of_daemonsets_take() -> None:
+    world = {"types": {"t": {"cpu": 8, "devices": [TAKING]}}, "daemons": {"agent": {"wants": ["r"]}}}
+    assert reasons({**world, "pods": {"p": {"cpu": 3}}}) == ["no instance type has room for all that the pod requests"]
