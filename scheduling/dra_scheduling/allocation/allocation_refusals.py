@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from functools import lru_cache
 
 import msgspec
 
@@ -29,7 +28,6 @@ OUT_OF_BUDGET = "OutOfBudget"
 ANY_DEVICE_CHANGE = ClusterEvent.DEVICES | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.NODE
 SHOWN = 2
 SHOWN_SELECTOR = 120
-NOTHING_PUBLISHED = "the node has published no ResourceSlices"
 
 
 def no_match(ask: FlatRequest, board: SearchSpace) -> Refusal:
@@ -191,12 +189,6 @@ def with_unread_lists(refusal: Refusal, count: int) -> Refusal:
         return refusal
     told = f"of {devices(count, 'matching', 'free')} a list of values is not read, feature {LIST_ATTRIBUTES} is off"
     return msgspec.structs.replace(refusal, details=(*refusal.details, told))
-
-
-@lru_cache(maxsize=1024)
-def nothing_published(refusal: Refusal) -> Refusal:
-    """Return the refusal of a node where no device matches because it has no slices; equal ones are one object."""
-    return msgspec.structs.replace(refusal, message=f"{refusal.message}, {NOTHING_PUBLISHED}")
 
 
 def no_choice(asks: Sequence[FlatRequest]) -> Refusal:

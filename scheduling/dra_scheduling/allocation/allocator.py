@@ -6,12 +6,13 @@ from typing import TypeVar
 import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
-from dra_scheduling.allocation.allocation_refusals import NO_MATCH, not_in_time, nothing_published
+from dra_scheduling.allocation.allocation_refusals import not_in_time
 from dra_scheduling.allocation.allocation_results import allocation
 from dra_scheduling.allocation.claim_query import ClaimQuery, NodeDevices
 from dra_scheduling.allocation.claim_requests import ParsedClaim
 from dra_scheduling.allocation.cooldown import avoid_cooldown
 from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.missing_slices import with_missing_slices
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.search_reporter import Reporter
 from dra_scheduling.allocation.search_space import SearchSpace
@@ -42,7 +43,7 @@ def allocate(
     found = choose(query, board, budget, reporter)
     if isinstance(found, Chosen):
         return _written(query, found, found.picks, board, node.name)
-    return _of_node(found, node, pools)
+    return _of_node(query, found, node, pools)
 
 
 def survey(
@@ -58,7 +59,7 @@ def survey(
     An answer that another node gave took no steps here. A search ends soon after it `is_late`. Which devices it would
     be is for `fulfil` to say: picks are places among those that count here.
     """
-    return _of_node(_survey(query, pools.on_node(node), ledger, budget, is_late)[0], node, pools)
+    return _of_node(query, _survey(query, pools.on_node(node), ledger, budget, is_late)[0], node, pools)
 
 
 def _survey(
@@ -88,7 +89,7 @@ def known_answer(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: L
     """Return what `survey` returns, None where that takes time."""
     node_devices = query.cached_node_devices(pools.on_node(node), ledger)
     found = None if node_devices is None else query.known(node_devices)
-    return None if found is None else _of_node(found, node, pools)
+    return None if found is None else _of_node(query, found, node, pools)
 
 
 def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger) -> Allocated | Impossible | Exhausted:
@@ -99,7 +100,7 @@ def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger)
     reached = pools.on_node(node)
     found, node_devices = _survey(query, reached, ledger, DEFAULT_BUDGET, never)
     if not isinstance(found, Chosen):
-        return _of_node(found, node, pools)
+        return _of_node(query, found, node, pools)
     board, picks = SearchSpace(reached, ledger), found.picks
     if node_devices is not None:
         kept = _kept_on(board, reached, node_devices)
@@ -109,10 +110,12 @@ def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger)
     return _written(query, found, picks, board, node.name)
 
 
-def _of_node(answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
+def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
     """Return the answer with what only this node's slices tell: nodes whose devices look the same share an answer."""
-    if isinstance(answer, Impossible) and answer.refusal.reason == NO_MATCH and not pools.has_slices(node):
-        return msgspec.structs.replace(answer, refusal=nothing_published(answer.refusal))
+    if isinstance(answer, Impossible):
+        refusal = with_missing_slices(answer.refusal, query.wishes, node, pools)
+        if refusal is not answer.refusal:
+            return msgspec.structs.replace(answer, refusal=refusal)
     return answer
 
 

@@ -263,6 +263,13 @@ class IndexedSlice:
         return ""
 
 
+def ignored_selectors(content: ResourceSlice) -> tuple[NodeSelector, ...]:
+    """Return the node selectors of a slice or its devices that select no node because they have several terms."""
+    spec = content.spec
+    every = [one.node_selector for one in spec.devices] if spec.per_device_node_selection else [spec.node_selector]
+    return tuple(one for one in every if one is not None and len(one.node_selector_terms) > 1)
+
+
 def _placements(content: ResourceSlice, features: Features) -> Placements:
     """Return one placement for the whole slice, or one a device where the devices say it themselves."""
     spec = content.spec

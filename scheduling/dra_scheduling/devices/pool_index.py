@@ -5,13 +5,23 @@ all there is judged for the whole cluster too, before anything is filtered by no
 """
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
+from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices.generations import INCOMPLETE, INVALID, Pool, number_of
-from dra_scheduling.devices.indexed_slice import EVERY_NODE, NO_NODE, DevicePlacement, IndexedSlice, NodePlace, Reach
+from dra_scheduling.devices.indexed_slice import (
+    EVERY_NODE,
+    NO_NODE,
+    DevicePlacement,
+    IndexedSlice,
+    NodePlace,
+    Reach,
+    ignored_selectors,
+)
 from dra_scheduling.devices.ledger import Charge, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.slices import Device, ResourceSlice
 
 __all__ = [
@@ -37,6 +47,7 @@ class PoolIndex:
         self._pools: dict[PoolKey, Pool] = {}
         self._anchored: dict[str, set[PoolKey]] = {}
         self._wide: set[PoolKey] = set()
+        self._ignored: dict[str, tuple[NodeSelector, ...]] = {}
         self._on_node: dict[str, tuple[PoolOnNode, ...]] = {}
 
     def apply(self, indexed_slice: ResourceSlice) -> Reach:
@@ -84,10 +95,23 @@ class PoolIndex:
             found = self._on_node[node.name] = tuple(view for view in views if view is not None)
         return found
 
-    def has_slices(self, node: NodePlace) -> bool:
-        """Whether the node reaches any slice, be it of an older generation or without devices."""
-        keys = self._wide | self._anchored.get(node.name, set())
-        return any(self._pools[key].is_seen_from(node) for key in keys)
+    def drivers_on(self, node: NodePlace) -> frozenset[str]:
+        """Return the drivers of the slices that the node reaches, be they of an older generation or without devices."""
+        found: set[str] = set()
+        for key in (*self._anchored.get(node.name, ()), *self._wide):
+            if key.driver not in found and self._pools[key].is_seen_from(node):
+                found.add(key.driver)
+        return frozenset(found)
+
+    def ignored_on(self, node: NodePlace) -> list[IndexedSlice]:
+        """Return the slices, by name, with devices meant for the node whose selector has more than one term."""
+        if not self._ignored:
+            return []
+        return [
+            self._slices[name]
+            for name, selectors in sorted(self._ignored.items())
+            if any(matches(one, node.name, node.labels) for one in selectors)
+        ]
 
     def wide(self) -> tuple[Pool, ...]:
         """Return the pools that nodes could reach by their labels, those that do not exist yet included, in order."""
@@ -164,7 +188,7 @@ class PoolIndex:
         exchanged = [indexed_slice for indexed_slice in (old, new) if indexed_slice is not None]
         keys = {indexed_slice.key for indexed_slice in exchanged}
         before = {key: self._pools[key].validity for key in keys if key in self._pools}
-        touched = NO_NODE
+        touched = self._note_ignored(old, new)
         for indexed_slice in exchanged:
             has_counters = indexed_slice.charges or indexed_slice.content.spec.shared_counters
             touched |= self.reach_of(indexed_slice.key) if has_counters else indexed_slice.reach
@@ -181,6 +205,14 @@ class PoolIndex:
             self._register(indexed_slice)
         self._forget(touched)
         return touched
+
+    def _note_ignored(self, old: IndexedSlice | None, new: IndexedSlice | None) -> Reach:
+        """Keep track of selectors with several terms; return the nodes whose refusals may speak of them."""
+        before = self._ignored.pop(old.name, ()) if old is not None else ()
+        if new is not None and (selectors := ignored_selectors(new.content)):
+            self._ignored[new.name] = selectors
+            return EVERY_NODE
+        return EVERY_NODE if before else NO_NODE
 
     def _register(self, indexed_slice: IndexedSlice) -> None:
         """Make the indexes by node say what is now true of the pool of a slice that came or went."""

@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.values import (
     GPU_CLASS,
@@ -24,10 +25,12 @@ from dra_scheduling.basics.reasons import fold
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.claims import DeviceRequest
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
+from dra_scheduling.model.slices import Device, ResourceSlice
 
 NO_MATCH = f'claim "c" request "gpu" (class {GPU_CLASS}): no device matches'
 NOTHING_PUBLISHED = f"{NO_MATCH}, the node has published no ResourceSlices"
+DRIVER_MISSING = f"{NOTHING_PUBLISHED} of a requested driver"
 GPU = request("gpu", GPU_CLASS)
 Ask = Callable[[ClaimQuery, NodePlace, PoolIndex], object]
 WAYS: dict[str, Ask] = {
@@ -107,7 +110,7 @@ def test_a_newer_generation_that_was_seen_elsewhere_is_named(ask: Ask, wanted: D
 def test_a_newer_generation_of_another_driver_is_not_named() -> None:
     index = index_of(former("a", "n1", 1, NIC_DRIVER), former("b", "n2", 2, NIC_DRIVER))
 
-    assert told(survey(gpu_query(), NodePlace("n1", {}), index, Ledger())) == NO_MATCH
+    assert told(survey(gpu_query(), NodePlace("n1", {}), index, Ledger())) == DRIVER_MISSING
 
 
 def test_a_newer_generation_elsewhere_is_told_of_no_node_that_has_one_of_its_slices() -> None:
@@ -136,3 +139,37 @@ def test_the_newer_generation_is_told_no_more_once_the_node_has_it() -> None:
 
     assert "generation 2" in before
     assert isinstance(fulfil(query, NodePlace("n1", {}), index, Ledger()), Allocated)
+
+
+@pytest.mark.parametrize("node", ["n1", ""], ids=["on the node", "on the network"])
+def test_slices_of_other_drivers_do_not_hide_that_those_of_the_requested_one_are_missing(node: str) -> None:
+    query, index = gpu_query(), index_of(resource_slice("nics", devices(1), node=node, driver=NIC_DRIVER))
+    before = told(survey(query, NodePlace("n1", {}), index, Ledger()))
+    index.apply(resource_slice("empty", node="n1"))
+
+    assert (before, told(survey(query, NodePlace("n1", {}), index, Ledger()))) == (DRIVER_MISSING, NO_MATCH)
+
+
+RACKS = (NodeSelectorRequirement(key="rack", operator="In", values=(rack,)) for rack in "ab")
+TWO_TERMS = NodeSelector(node_selector_terms=tuple(NodeSelectorTerm(match_expressions=(one,)) for one in RACKS))
+OF_SLICE = resource_slice("racks", devices(1), selector=TWO_TERMS)
+BY_DEVICE = replace(
+    OF_SLICE.spec,
+    node_selector=None,
+    per_device_node_selection=True,
+    devices=(Device(name="d", node_selector=TWO_TERMS),),
+)
+
+
+@pytest.mark.parametrize("ignored", [OF_SLICE, replace(OF_SLICE, spec=BY_DEVICE)], ids=["slice", "device"])
+def test_a_selector_with_two_terms_is_named_on_the_nodes_it_means_until_it_goes(ignored: ResourceSlice) -> None:
+    query, index = gpu_query(), index_of()
+
+    def said(rack: str) -> str:
+        return told(survey(query, NodePlace(rack, {"rack": rack}), index, Ledger()))
+
+    assert index.apply(ignored).concerns("a")
+    assert said("a").endswith("ResourceSlice racks are ignored: a nodeSelector must have exactly one term")
+    assert said("c") == NOTHING_PUBLISHED
+    assert index.remove("racks").concerns("a")
+    assert said("a") == NOTHING_PUBLISHED
