@@ -186,8 +186,10 @@ class _Reader:
         workload = workload_of(manifest.raw)
         if workload is None:
             self.ignored[api] += 1
-        elif self._is_new(ManifestSubject(workload.kind, workload.key), manifest):
+        elif self._is_new(subject := ManifestSubject(workload.kind, workload.key), manifest):
             self.workloads.append(workload)
+            faults = fields_that_do_not_exist(manifest.raw, workload.templates)
+            self.unknown += (UnknownField(subject, *fault) for fault in faults)
 
     def _is_new(self, subject: ManifestSubject, manifest: Manifest) -> bool:
         """Whether the object was not there yet. The same object with another content is a problem."""

@@ -158,8 +158,10 @@ def _pattern(workload: Workload, template: WorkloadPodTemplate) -> Pod:
         pod = read_as(Pod, raw)
     except InvalidObjectError as error:
         subject = f"{workload.kind} {workload.key}"
-        raise InvalidObjectError(subject, template.path + error.path.removeprefix("$"), error.problem) from error
-    for fault in refused_pod_spec(raw["spec"], f"{template.path}.spec"):
+        holder = template.path if error.path.startswith("$.spec") else template.path.removesuffix(".spec")
+        path = holder + error.path.removeprefix("$").removeprefix(".spec")
+        raise InvalidObjectError(subject, path, error.problem) from error
+    for fault in refused_pod_spec(raw["spec"], template.path):
         raise InvalidObjectError(f"{workload.kind} {workload.key}", *fault)
     owner = OwnerReference(
         api_version=str(workload.raw.get("apiVersion")),

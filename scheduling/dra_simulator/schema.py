@@ -1,14 +1,16 @@
 """Fields that the kinds of Kubernetes do not have; which they have is generated from the API servers' schemas."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from pathlib import Path
 
 import msgspec
 
 from dra_scheduling.wire import WireFault
+from dra_simulator.workloads import WorkloadPodTemplate
 
 FIELDS = Path(__file__).with_name("schema_fields.json")
+POD_SPEC = "io.k8s.api.core.v1.PodSpec"
 
 
 class _Schema(msgspec.Struct, frozen=True):
@@ -18,15 +20,17 @@ class _Schema(msgspec.Struct, frozen=True):
     types: Mapping[str, Mapping[str, str]]
 
 
-def fields_that_do_not_exist(raw: Mapping[str, object]) -> tuple[WireFault, ...]:
-    """Return the fields that no supported version of Kubernetes knows; of kinds of others, nothing.
+def fields_that_do_not_exist(
+    raw: Mapping[str, object], templates: Iterable[WorkloadPodTemplate] = ()
+) -> tuple[WireFault, ...]:
+    """Return the fields that no supported Kubernetes knows; of custom kinds, those in their pod templates.
 
     Metadata and status are left out: who wrote them was a server.
     """
     schema = _schema()
     name = schema.kinds.get(f"{raw.get('apiVersion')} {raw.get('kind')}")
     if name is None:
-        return ()
+        return tuple(fault for one in templates for fault in _unknown(one.raw.get("spec"), POD_SPEC, one.path))
     written = {field: value for field, value in raw.items() if field not in {"metadata", "status"}}
     return tuple(_unknown(written, name, "$"))
 

@@ -1,8 +1,8 @@
 """Workloads of any kind to pods: whoever holds a pod template gets the pods that its controller would create.
 
-A pod template is found by its pod class (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
+A pod template is found by its shape (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
 RayCluster or LeaderWorkerSet need no description each; what multiplies it is found on the way down (`replicas`,
-`parallelism`, `completions`).
+`parallelism`, `completions`). Grove has a bare `podSpec` instead, and scaling groups beside its cliques.
 """
 
 from collections.abc import Iterator, Mapping
@@ -16,6 +16,9 @@ MOST_PODS = 100_000
 NOT_NOW = frozenset(
     {
         ("batch", "CronJob"),
+        ("keda.sh", "ScaledJob"),
+        ("ray.io", "RayCronJob"),
+        ("trainer.kubeflow.org", "TrainJob"),
         ("kueue.x-k8s.io", "Workload"),
         ("trainer.kubeflow.org", "TrainingRuntime"),
         ("trainer.kubeflow.org", "ClusterTrainingRuntime"),
@@ -24,7 +27,7 @@ NOT_NOW = frozenset(
 
 
 class WorkloadPodTemplate(msgspec.Struct, frozen=True, kw_only=True):
-    """A pod template in a workload: where it stands, the role its pods have, how many of them there should be."""
+    """A pod template in a workload: where its pod spec stands, the role of its pods, how many there should be."""
 
     path: str
     role: str
@@ -49,14 +52,16 @@ def _below(value: Mapping[str, object], path: str, role: str) -> list[WorkloadPo
     # Only what holds a template is a workload: elsewhere `replicas` may be anything, as in the schema of a CRD.
     if not found:
         return []
-    copies = 0 if value.get("suspend") is True else _copies(value, path)
-    return [msgspec.structs.replace(template, count=template.count * copies) for template in found]
+    copies = 0 if _is_suspended(value) else _copies(value, path)
+    return [msgspec.structs.replace(one, count=one.count * copies * _scaled(value, one.role, path)) for one in found]
 
 
 def _behind(value: Mapping[str, object], key: str, path: str, role: str) -> Iterator[WorkloadPodTemplate]:
     child, here = value[key], f"{path}.{key}"
     if key.lower().endswith("template") and isinstance(child, Mapping) and _is_pod_template(child):
-        yield WorkloadPodTemplate(path=here, role=role, count=_group_share(value, key, path), raw=child)
+        yield WorkloadPodTemplate(path=f"{here}.spec", role=role, count=_group_share(value, key, path), raw=child)
+    elif key == "podSpec" and "roleName" in value and _is_pod_template({"spec": child}):
+        yield WorkloadPodTemplate(path=here, role=role, count=1, raw={"spec": child})
     elif isinstance(child, Mapping):
         yield from _below(child, here, _joined(role, key) if path.endswith("ReplicaSpecs") else role)
     elif isinstance(child, list):
@@ -81,7 +86,30 @@ def _copies(value: Mapping[str, object], path: str) -> int:
     at_once = _number(value, "parallelism", path, default=1)
     # A replica of a RayCluster's worker group is a slice of so many hosts, each of which has a pod.
     hosts = _number(value, "numOfHosts", path, default=1)
-    return _number(value, "replicas", path, 1) * hosts * min(at_once, _number(value, "completions", path, at_once))
+    return _replicas(value, path) * hosts * min(at_once, _number(value, "completions", path, at_once))
+
+
+def _replicas(value: Mapping[str, object], path: str) -> int:
+    """Return `replicas` within its bounds, as KubeRay does: without it, a group starts at its minimum."""
+    wanted = _number(value, "replicas", path, default=_number(value, "minReplicas", path, default=1))
+    wanted = max(wanted, _number(value, "minReplicas", path, default=0))
+    # No bound of ours holds for the maximum: KubeRay's default is the largest int32.
+    most = value.get("maxReplicas")
+    return min(wanted, most) if isinstance(most, int) and most >= 0 else wanted
+
+
+def _is_suspended(value: Mapping[str, object]) -> bool:
+    """Whether it is to have no pods for now; the jobs of Kubeflow say so in their `runPolicy`."""
+    return any(isinstance(one, Mapping) and one.get("suspend") is True for one in (value, value.get("runPolicy")))
+
+
+def _scaled(value: Mapping[str, object], clique: str, path: str) -> int:
+    """Return the replicas of the scaling group of Grove that a clique is in, 1 for everything else."""
+    groups = value.get("podCliqueScalingGroups")
+    for number, group in enumerate(groups if isinstance(groups, list) else ()):
+        if isinstance(group, Mapping) and isinstance(names := group.get("cliqueNames"), list) and clique in names:
+            return _number(group, "replicas", f"{path}.podCliqueScalingGroups[{number}]", default=1)
+    return 1
 
 
 def _group_share(value: Mapping[str, object], key: str, path: str) -> int:

@@ -12,6 +12,9 @@ SLICE = (
 POOL = "pool: {name: n, generation: 1, resourceSliceCount: 1}"
 CLAIM = "apiVersion: resource.k8s.io/v1\nkind: ResourceClaim\nmetadata: {name: c}\nspec: {PART}"
 POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{name: c, image: i}], PART}"
+TEMPLATE = "template: {spec: {containers: [{name: c, image: i}], PART}}"
+JOB = f"apiVersion: batch/v1\nkind: Job\nmetadata: {{name: j}}\nspec: {{{TEMPLATE}}}"
+RAY = f"apiVersion: ray.io/v1\nkind: RayCluster\nmetadata: {{name: r}}\nspec: {{headGroupSpec: {{{TEMPLATE}}}}}"
 
 
 def warned(text: str) -> set[str]:
@@ -27,6 +30,9 @@ def warned(text: str) -> set[str]:
         (CLAIM, "devices: {requests: [{name: r, exactly: {deviceClassName: g, selector: []}}]}", ".exactly.selector"),
         (CLAIM, "spec: {devices: {}}", "$.spec.spec"),
         (POD, "resourceclaims: []", "$.spec.resourceclaims"),
+        (JOB, "resourceclaims: []", "$.spec.template.spec.resourceclaims"),
+        (JOB.replace("{template", "{replicas: 1, template"), "", "$.spec.replicas"),
+        (RAY, "resourceclaims: []", "$.spec.headGroupSpec.template.spec.resourceclaims"),
         (POD, "volumes: [{name: v, emptydir: {}}]", "$.spec.volumes[0].emptydir"),
     ],
 )

@@ -16,6 +16,10 @@ MPI_JOB = "mpiReplicaSpecs: {Launcher: {TEMPLATE}, Worker: {replicas: 2, TEMPLAT
 RAY_CLUSTER = "headGroupSpec: {TEMPLATE}, workerGroupSpecs: [{groupName: gpu, replicas: 2, TEMPLATE}]"
 RAY_HOSTS = "headGroupSpec: {TEMPLATE}, workerGroupSpecs: [{groupName: tpu, replicas: 2, numOfHosts: 3, TEMPLATE}]"
 LEADERS = "replicas: 2, leaderWorkerTemplate: {size: 2, leaderTemplate: POD, workerTemplate: POD}"
+RAY_GROUP = "workerGroupSpecs: [{groupName: g, %s, TEMPLATE}]"
+CLIQUE = "{name: %s, spec: {roleName: r, replicas: %d, podSpec: {containers: [{name: main, image: i}]}}}"
+SCALED = "podCliqueScalingGroups: [{name: g, cliqueNames: [b], replicas: 3}]"
+GROVE = f"replicas: 2, template: {{cliques: [{CLIQUE % ('a', 1)}, {CLIQUE % ('b', 2)}], {SCALED}}}"
 NODES = """
 apiVersion: v1
 kind: Node
@@ -69,6 +73,17 @@ def workload(kind: str, spec: str, metadata: str = "", rest: str = "") -> str:
         ("ray.io/v1.RayCluster", RAY_CLUSTER, ["w-0", "w-gpu-0", "w-gpu-1"]),
         ("ray.io/v1.RayCluster", RAY_HOSTS, ["w-0", *(f"w-tpu-{number}" for number in range(6))]),
         ("trainer.kubeflow.org/v1alpha1.TrainingRuntime", "template: {spec: {JOBS}}".replace("JOBS", JOB_SET), []),
+        ("ray.io/v1.RayCluster", RAY_GROUP % "replicas: 1, minReplicas: 2", ["w-g-0", "w-g-1"]),
+        ("ray.io/v1.RayCluster", RAY_GROUP % "replicas: 5, maxReplicas: 1, numOfHosts: 2", ["w-g-0", "w-g-1"]),
+        ("ray.io/v1.RayCluster", RAY_GROUP % "minReplicas: 0, maxReplicas: 2147483647", []),
+        ("kubeflow.org/v2beta1.MPIJob", f"runPolicy: {{suspend: true}}, {MPI_JOB}", []),
+        ("keda.sh/v1alpha1.ScaledJob", "jobTargetRef: {TEMPLATE}", []),
+        ("grove.io/v1alpha1.PodCliqueSet", GROVE, ["w-a-0", "w-a-1", *sorted(f"w-b-{number}" for number in range(12))]),
+        (
+            "leaderworkerset.x-k8s.io/v1.LeaderWorkerSet",
+            "leaderWorkerTemplate: {size: 2, workerTemplate: POD}",
+            ["w-0", "w-1"],
+        ),
         ("leaderworkerset.x-k8s.io/v1.LeaderWorkerSet", LEADERS, ["w-0", "w-1", "w-2", "w-3"]),
     ],
 )
