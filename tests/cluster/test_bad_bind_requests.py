@@ -55,6 +55,14 @@ BAD: dict[str, tuple[Callable[[World, str, str], Json], str]] = {
         lambda world, n1, _: gives(world, n1, "gpu-0", request="nic"),
         "nic",
     ),
+    "a fraction": (
+        lambda world, n1, _: {"receivedResourceType": "Fraction", **gives(world, n1, "gpu-0")},
+        "consumable capacity",
+    ),
+    "a MIG instance": (
+        lambda world, n1, _: {"receivedResourceType": "MigInstance", **gives(world, n1, "gpu-0")},
+        "partition",
+    ),
     "no allocation at all": (lambda _, __, ___: {}, "no allocation for claim"),
 }
 
@@ -152,3 +160,27 @@ def test_a_good_bind_request_is_carried_out_whoever_wrote_it(undecided: World, s
     assert world.bound("victim") == n1
     assert devices(world.claim("wanted")) == ["gpu-1"]
     scheduler.resume()
+
+
+@pytest.mark.parametrize(
+    ("limits", "annotations", "text"),
+    [
+        ({"example.com/unserved": 1}, {}, "wants example.com/unserved, which node"),
+        ({}, {"gpu-fraction": "0.5"}, "consumable capacity"),
+        ({}, {"gpu-memory": "2000"}, "consumable capacity"),
+    ],
+)
+def test_a_pod_that_would_run_without_its_gpu_is_not_bound(
+    world: World, scheduler: RunningOperator, limits: Json, annotations: Json, text: str
+) -> None:
+    node = world.gpu_node("n1", 1)
+    scheduler.pause()
+    pod = manifests.pod("victim", limits=limits)
+    pod["metadata"]["annotations"] = annotations
+    uid = world.create(pod)["metadata"]["uid"]
+
+    world.create(bind_request("victim", node, podUID=uid))
+
+    world.mirror.until(lambda: [reason for reason in failures(world) if text in reason], f"a failure with {text!r}")
+    scheduler.resume()
+    assert "nodeName" not in world.api.get(PODS, "victim", namespace=world.namespace)["spec"]

@@ -154,3 +154,16 @@ def test_rules_are_read_in_the_version_that_there_is(apart: Apart, site: World, 
     assert site.bound("trainer") == site.named("n1")
     assert f"devicetaintrules in resource.k8s.io/{served(site.api)}" in operator.log_tail(most=10_000_000)
     operator.kill()
+
+
+@pytest.mark.controlplane
+def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Apart) -> None:
+    discovery = Match(method="GET", path=f"{GROUP}/v1(beta2)?$")
+    operator = apart.operator("upgraded")
+    with apart.proxy.disturbed(discovery, without_rules):
+        wait_until(lambda: not operator.is_running, "the process to miss the rules", seconds=180)
+        assert f"new: none; gone: {RULES}" in operator.log_tail(most=10_000_000)
+        operator.run()
+
+    wait_until(lambda: not operator.is_running, "the process to find the rules", seconds=180)
+    assert f"new: {RULES}" in operator.log_tail(most=10_000_000)

@@ -3,7 +3,7 @@
 import pytest
 
 from dra_builders import manifests
-from dra_cluster.faults import Hold, Match
+from dra_cluster.faults import Hold, Match, answer
 from dra_cluster.kwok import PREFIX
 from dra_cluster.machines import NODE_CLAIMS
 from dra_cluster.mirror import PODS
@@ -12,6 +12,7 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.stage import BUDGETS, DELETE, EVERY_NODE, REFUSED, STANDS_IN, Course, Stage, looks_twice
 from dra_cluster.whole import Whole
 from dra_controlplane.client import Json
+from dra_controlplane.waiting import wait_until
 
 SETTINGS = {"disruption_interval_seconds": "0.5"}
 DRIFT: Json = {"metadata": {"labels": {"example.com/release": "next"}}}
@@ -172,6 +173,21 @@ def test_a_node_that_has_lived_long_enough_goes_whatever_budgets_say(stage: Stag
     stage.until_gone(mortal)
     assert [claim["metadata"]["name"] for claim in stage.scene.claims()] == [after]
     assert stage.has_devices("train", 2)
+
+
+def test_a_node_claim_that_has_expired_says_so_while_it_is_drained(stage: Stage, proxy: Proxy) -> None:
+    stage.scene.machine("large", stage.scene.group("gpu", 4))
+    stage.change({"nodes": "0"}, spec={"expireAfter": "4s"})
+    # As long as its node cannot be deleted the NodeClaim is there to be read.
+    with proxy.disturbed(Match(method="DELETE", path="^/api/v1/nodes/"), answer(500)):
+        stage.begin("train", gpu=2)
+
+        def reasons() -> set[tuple[str, str]]:
+            said = (one for claim in stage.scene.claims() for one in claim.get("status", {}).get("conditions", ()))
+            return {(one["reason"], one["message"]) for one in said if one["type"] == "DisruptionReason"}
+
+        assert wait_until(reasons, "a NodeClaim to expire", seconds=150) == {("Expired", "it has lived for 4s")}
+        stage.change(spec={"expireAfter": "Never"})
 
 
 def test_nodes_become_one_cheaper_node_once_budgets_let_all_of_them_go(stage: Stage, proxy: Proxy) -> None:

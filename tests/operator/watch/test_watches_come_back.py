@@ -15,6 +15,7 @@ from dra_controlplane.waiting import wait_until
 pytestmark = pytest.mark.controlplane
 
 BACK_SECONDS = 60.0
+LISTS = Match(method="GET", path="[?&]limit=")
 
 
 @pytest.fixture
@@ -105,6 +106,35 @@ def test_watches_that_are_accepted_and_mute_on_every_kind(replicas: Operators, n
     assert "a watch has missed something" in said
     network.calm()
     wait_until(lambda: "missed" not in operator.ask("/readyz")[1], "every kind to be listed anew", seconds=90.0)
+
+
+def test_lists_that_fail_after_watches_were_refused(operator: RunningOperator, network: Proxy, place: World) -> None:
+    network.disturb(Match(method="GET", path="watch=true"), answer(410), times=0)
+    lists = network.disturb(LISTS, answer(500), times=0)
+    network.end_watches()
+    lists.wait()
+    time.sleep(5)
+    network.calm()
+
+    assert operator.is_running
+    assert_comes_back(place)
+
+
+def test_lists_that_fail_while_watches_are_mute(replicas: Operators, network: Proxy, place: World) -> None:
+    operator = replicas.add("blind", roles="scheduler,binder", account="dra-scheduler", watch_silence_seconds="5")
+    operator.run()
+    mute = network.disturb(Match(method="GET", path="watch=true"), accept_and_mute(), times=0)
+    network.end_watches()
+    mute.wait()
+    time.sleep(2)
+    lists = network.disturb(LISTS, answer(500), times=0)
+    place.gpu_node("n1", 1)
+    lists.wait()
+    time.sleep(5)
+    network.calm()
+
+    assert operator.is_running
+    assert_comes_back(place, seconds=150.0)
 
 
 def test_a_pod_that_went_while_nobody_watched_has_gone(operator: RunningOperator, network: Proxy, place: World) -> None:
