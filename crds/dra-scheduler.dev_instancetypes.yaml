@@ -657,6 +657,28 @@ spec:
                   description: Until when no node of the type is made at all.
                   type: string
                   format: date-time
+                deviceFailedOfferings:
+                  description: The offerings that retryAfter is limited to. Without any it holds for the whole type.
+                  type: array
+                  items:
+                    type: object
+                    required: [zone, capacityType]
+                    properties:
+                      zone:
+                        type: string
+                      capacityType:
+                        type: string
+                registrationFailedOfferings:
+                  description: The offerings that registrationRetryAfter is limited to. Without any it holds for the whole type.
+                  type: array
+                  items:
+                    type: object
+                    required: [zone, capacityType]
+                    properties:
+                      zone:
+                        type: string
+                      capacityType:
+                        type: string
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

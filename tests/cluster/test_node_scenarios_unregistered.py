@@ -48,3 +48,17 @@ def test_a_machine_that_never_registers_costs_one_for_each_rest_of_its_type_whil
     until_failed(scene, cheap, 2)
     assert failures(scene, dear) == 1
     assert len(proxy.writes(CREATE)) - before == 3
+
+
+def test_another_zone_is_tried_before_the_whole_type_is_backed_off(scene: Scene) -> None:
+    scene.open_pool(faults={"never": "register"})
+    kind = scene.machine("flaky")
+    offerings = [{"zone": zone, "price": price} for zone, price in (("a", "1"), ("b", "2"), ("c", "3"))]
+    scene.api.patch(path_of("dra-scheduler.dev/v1alpha1/instancetypes", kind), {"spec": {"offerings": offerings}})
+    scene.pod("train", limits={"cpu": 1})
+
+    scene.world.told(kind, "RegistrationFailure", "none is made in a (on-demand) until")
+    scene.world.told(kind, "RegistrationFailure", "none is made until")
+
+    scene.until_nothing_remains()
+    scene.world.pending("train", "failed to become nodes lately, tried again at")

@@ -38,6 +38,11 @@ class DaemonSetLoad:
         """What is left where none of the DaemonSets runs that do not run everywhere."""
         return self._room_without(tuple((key, machines) for key, (_, machines) in self._unsettled.items()))
 
+    @property
+    def local_daemons(self) -> tuple[DaemonSetOverhead, ...]:
+        """The DaemonSets that do not run wherever their machines can be had."""
+        return tuple(daemon for daemon, _ in self._unsettled.values())
+
     def room(self, requirements: Requirements) -> MachineRoom:
         """Return what is left of the machines."""
         return self._room_without(self._idle_under(requirements))

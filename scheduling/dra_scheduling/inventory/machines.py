@@ -10,6 +10,7 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import members
 from dra_scheduling.inventory.daemonset_load import DaemonSetLoad
+from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead
 from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.inventory.machine_room import MachineRoom
 from dra_scheduling.model.ids import ObjectKey
@@ -87,6 +88,11 @@ class MachineTable:
     def most_room(self) -> MachineRoom:
         """What DaemonSets leave of the machines at most, wherever they are."""
         return self._load.most_room
+
+    @property
+    def local_daemons(self) -> tuple[DaemonSetOverhead, ...]:
+        """The DaemonSets that run on some nodes of a machine only, such as those of one zone."""
+        return self._load.local_daemons
 
     def candidates(self, mask: int) -> tuple[DeviceHostType, ...]:
         """Return a set of machines as the allocator is asked about them: those with the same devices are one type.

@@ -111,6 +111,16 @@ class DriverDevices(Value, frozen=True):
     devices: int = 0
 
 
+class FailedOffering(Value, frozen=True):
+    """Where, and as what, a machine was launched that failed."""
+
+    zone: str
+    capacity_type: str
+
+    def __str__(self) -> str:
+        return f"{self.zone} ({self.capacity_type})"
+
+
 class InstanceTypeStatus(Value, frozen=True):
     """What the operator makes of it. `devices` is the text of `drivers` for a table, `cheapest_price` a decimal."""
 
@@ -127,6 +137,14 @@ class InstanceTypeStatus(Value, frozen=True):
     """How often in a row a machine of the type did not become a node."""
     registration_retry_after: str = ""
     """Until when no node of the type is made at all (RFC 3339, UTC)."""
+    device_failed_offerings: tuple[FailedOffering, ...] = ()
+    """The offerings that `retry_after` is limited to; none means the whole type."""
+    registration_failed_offerings: tuple[FailedOffering, ...] = ()
+    """The offerings that `registration_retry_after` is limited to; none means the whole type."""
+
+    def failed_offerings(self, failure: Failure) -> tuple[FailedOffering, ...]:
+        """Return the offerings that the back-off after such a failure is limited to; none means the whole type."""
+        return self.registration_failed_offerings if failure is Failure.REGISTRATION else self.device_failed_offerings
 
     def row(self, failure: Failure) -> tuple[int, str]:
         """Return how often in a row machines have failed at that, and until when the type rests therefore."""

@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.instancetypes import Failure
+from dra_scheduling.model.instancetypes import FailedOffering, Failure
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Pod
@@ -81,6 +81,8 @@ class ChangeType(msgspec.Struct, frozen=True, kw_only=True):
     failure: Failure
     failures: int
     retry_after: str
+    offerings: tuple[FailedOffering, ...] = ()
+    """What the back-off is limited to; none means the whole type."""
     notices: tuple[Notice, ...] = ()
 
 

@@ -2,13 +2,16 @@
 
 The pause doubles with every failure in a row. NodeClaims that were made before a failure was known belong to it: a
 hundred machines that come up together without devices are one failure, and writing it down twice changes nothing.
+Only the offering that failed is backed off, until machines have failed in two zones or three times in a row.
 """
+
+from collections.abc import Iterable
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.instancetypes import Expanded
+from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import Failure, InstanceType
+from dra_scheduling.model.instancetypes import FailedOffering, Failure, InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims.conditions_and_steps import (
@@ -31,6 +34,7 @@ MOST_NAMED = 5
 
 FIRST_PAUSE = 300.0
 LONGEST_PAUSE = 6 * 3600.0
+FAILURES_FOR_WHOLE_TYPE = 3
 LAUNCH_TIMEOUT = "LaunchTimeout"
 REGISTRATION_TIMEOUT = "RegistrationTimeout"
 REASONS = {Failure.REGISTRATION: "RegistrationFailure", Failure.DEVICES: "DeviceFailure"}
@@ -84,30 +88,72 @@ def has_failed(claim: NodeClaim, failure: Failure) -> bool:
 
 def is_counted(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -> bool:
     """Whether the failure of a NodeClaim of this type is one of those that the type's status speaks of."""
-    return seconds_of(claim.metadata.creation_timestamp) <= _last_failure(instance_type, failure)
+    return _is_older(instance_type, claim, failure) and _is_covered(instance_type, claim, failure)
 
 
 def failed(instance_type: InstanceType, claim: NodeClaim, failure: Failure, now: str) -> ChangeType | None:
     """Return how the type's failures are to be counted after this NodeClaim's, None where it is counted already."""
     if is_counted(instance_type, claim, failure):
         return None
-    failures = instance_type.status.row(failure)[0] + 1
+    before, until = instance_type.status.row(failure)
+    failures = before if _is_older(instance_type, claim, failure) else before + 1
+    known = instance_type.status.failed_offerings(failure) if before or seconds_of(until) > seconds_of(now) else None
+    offerings = _widened(known, claim) if failures < FAILURES_FOR_WHOLE_TYPE else ()
     retry_after = time_of(seconds_of(now) + _pause(failures))
-    message = f"NodeClaim {claim.name} {TEXTS[failure]} until {retry_after}"
-    notice = Notice(reason=REASONS[failure], message=message)
+    message = f"NodeClaim {claim.name} {TEXTS[failure]}{in_offerings(offerings)} until {retry_after}"
     return ChangeType(
-        name=instance_type.name, failure=failure, failures=failures, retry_after=retry_after, notices=(notice,)
+        name=instance_type.name,
+        failure=failure,
+        failures=failures,
+        retry_after=retry_after,
+        offerings=offerings,
+        notices=(Notice(reason=REASONS[failure], message=message),),
     )
 
 
 def succeeded(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -> ChangeType | None:
-    """Return that the type's failures are over, None where there are none or all came after this NodeClaim."""
+    """Return that the type's failures are over, None where there are none or all came after this NodeClaim.
+
+    A machine of another offering ends the row of failures, but not the back-off of the offerings that failed.
+    """
     proof = claim.condition(PROOFS[failure])
-    if not instance_type.status.row(failure)[0] or proof is None or not proof.is_true:
+    failures, until = instance_type.status.row(failure)
+    if not failures or proof is None or not proof.is_true:
         return None
     if seconds_of(proof.last_transition_time) <= _last_failure(instance_type, failure):
         return None
-    return ChangeType(name=instance_type.name, failure=failure, failures=0, retry_after="")
+    if _is_covered(instance_type, claim, failure):
+        return ChangeType(name=instance_type.name, failure=failure, failures=0, retry_after="")
+    offerings = instance_type.status.failed_offerings(failure)
+    return ChangeType(name=instance_type.name, failure=failure, failures=0, retry_after=until, offerings=offerings)
+
+
+def in_offerings(offerings: Iterable[FailedOffering]) -> str:
+    """Return ` in z1 (spot)` for a sentence about a back-off, nothing for one of the whole type."""
+    names = ", ".join(dict.fromkeys(map(str, offerings)))
+    return f" in {names}" if names else ""
+
+
+def _widened(known: tuple[FailedOffering, ...] | None, claim: NodeClaim) -> tuple[FailedOffering, ...]:
+    """Return the failed offerings with this NodeClaim's, none for the whole type. `known` is None at first."""
+    own = _offering_of(claim)
+    if own is None or (known is not None and {one.zone for one in known} != {own.zone}):
+        return ()
+    return tuple(dict.fromkeys((*(known or ()), own)))
+
+
+def _offering_of(claim: NodeClaim) -> FailedOffering | None:
+    zone, capacity_type = map(claim.metadata.labels.get, (ZONE_LABEL, CAPACITY_TYPE_LABEL))
+    return FailedOffering(zone=zone, capacity_type=capacity_type) if zone and capacity_type else None
+
+
+def _is_covered(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -> bool:
+    offerings = instance_type.status.failed_offerings(failure)
+    return not offerings or _offering_of(claim) in offerings
+
+
+def _is_older(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -> bool:
+    return seconds_of(claim.metadata.creation_timestamp) <= _last_failure(instance_type, failure)
 
 
 def _pause(failures: int) -> float:

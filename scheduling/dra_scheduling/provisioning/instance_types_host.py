@@ -76,7 +76,7 @@ class InstanceTypesHost(ResourceHost):
         node, pod_class = self._node, self._asked.pod_class
         if not self._keep(self._available(self.requirements)):
             yield self._no_offering(variant)
-        left = node.spec.backoffs.left(self.types, has_devices=pod_class.has_devices)
+        left = node.spec.backoffs.within(self.requirements).left(self.types, has_devices=pod_class.has_devices)
         if isinstance(left, Refusal):
             yield left
         else:

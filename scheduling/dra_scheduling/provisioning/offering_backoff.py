@@ -1,17 +1,19 @@
 """Machines that have failed lately and are not made for the time being."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable
-from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, Failure, InstanceType
+from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, FailedOffering, Failure, InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own
-from dra_scheduling.nodeclaims.launch_failures import has_failed, is_counted
+from dra_scheduling.nodeclaims.launch_failures import failed, has_failed, in_offerings
 
 MOST_NAMED = 3
 REASONS = {Failure.REGISTRATION: "NodesNotRegistered", Failure.DEVICES: "DevicesNotPublished"}
@@ -22,19 +24,34 @@ DEEDS = {Failure.REGISTRATION: "become nodes", Failure.DEVICES: "publish their d
 class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
     """A machine of a table, as a bit, that rests because others like it have failed.
 
-    `until` is RFC 3339 text, empty while its type does not say so yet.
+    `until` is RFC 3339 text, empty while its type does not say so yet. Without an `offering` it holds for all.
     """
 
     machine: int
     name: str
     failure: Failure
     until: str
+    offering: FailedOffering | None = None
+
+    @property
+    def term(self) -> tuple[Requirement, ...]:
+        """The labels of the nodes that it holds for."""
+        if self.offering is None:
+            return ()
+        labels = {ZONE_LABEL: self.offering.zone, CAPACITY_TYPE_LABEL: self.offering.capacity_type}
+        return tuple(Requirements.of_labels(labels).by_key.values())
 
 
 class TypeBackoffs(msgspec.Struct, frozen=True):
     """The machines of a table that rest: for pods with devices, or for all."""
 
     every: tuple[TypeBackoff, ...] = ()
+
+    def within(self, requirements: Requirements) -> "TypeBackoffs":
+        """Return the back-offs of offerings that a provider could choose under these requirements."""
+        if not self.every:
+            return self
+        return TypeBackoffs(tuple(one for one in self.every if requirements.conflict(one.term) is None))
 
     def among(self, types: int, *, has_devices: bool) -> tuple[TypeBackoff, ...]:
         """Return who of these machines rests for a pod."""
@@ -76,24 +93,30 @@ class BackoffIndex:
         backoffs: list[TypeBackoff] = []
         for number, machine in enumerate(table.machines):
             value = self._cluster.inventory.instance_type(machine.instance_type)
-            for failure in failures:
-                until = self._until(value, failure) if value is not None else None
-                if until is not None:
-                    backoffs.append(
-                        TypeBackoff(machine=1 << number, name=machine.instance_type, failure=failure, until=until)
-                    )
+            if value is not None:
+                backoffs += (
+                    TypeBackoff(machine=1 << number, name=value.name, failure=failure, until=until, offering=offering)
+                    for failure in failures
+                    for until, offerings in self._backoffs_of(value, failure)
+                    for offering in _short_of_all(offerings, value) or (None,)
+                )
         return TypeBackoffs(tuple(backoffs))
 
-    def _until(self, value: InstanceType, failure: Failure) -> str | None:
-        backoff = value.status.row(failure)[1]
-        if backoff and seconds_of(backoff) > self._now:
-            return time_of(seconds_of(backoff))
+    def _backoffs_of(self, value: InstanceType, failure: Failure) -> Iterator[tuple[str, tuple[FailedOffering, ...]]]:
+        until = value.status.row(failure)[1]
+        if until and seconds_of(until) > self._now:
+            yield time_of(seconds_of(until)), value.status.failed_offerings(failure)
         # That a machine failed is written first, and what it means for its type then.
-        is_news = any(
-            value.belongs_to(claim.spec.node_class_ref.name) and not is_counted(value, claim, failure)
-            for claim in self._failed.get((failure, value.instance_type), ())
-        )
-        return "" if is_news else None
+        for claim in self._failed.get((failure, value.instance_type), ()):
+            change = failed(value, claim, failure, time_of(self._now))
+            if change is not None and value.belongs_to(claim.spec.node_class_ref.name):
+                yield "", change.offerings
+
+
+def _short_of_all(offerings: tuple[FailedOffering, ...], value: InstanceType) -> tuple[FailedOffering, ...]:
+    """Return the failed offerings, or none, which means the whole type, where it has no others."""
+    every = (FailedOffering(zone=one.zone, capacity_type=one.capacity_type) for one in value.spec.offerings)
+    return () if all(one in offerings for one in every) else offerings
 
 
 def refusal_of(backed_off: Iterable[TypeBackoff], who: str) -> Refusal:
@@ -113,9 +136,11 @@ def _deeds(backed_off: tuple[TypeBackoff, ...]) -> str:
 
 
 def _end(backed_off: tuple[TypeBackoff, ...]) -> str:
-    """Return when the first machine has had its rest; of one with two rests the later end counts."""
+    """Return where machines are backed off and when the first is tried again: at the later of two ends."""
     ends: dict[int, str] = {}
     for one in backed_off:
         ends[one.machine] = max(one.until, ends.get(one.machine, ""))
     known = [end for end in ends.values() if end]
-    return f", tried again at {min(known)}" if known else ""
+    offerings = [one.offering for one in backed_off if one.offering is not None]
+    where = in_offerings(offerings) if len(offerings) == len(backed_off) else ""
+    return f"{where}, tried again at {min(known)}" if known else where

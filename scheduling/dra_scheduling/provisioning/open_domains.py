@@ -7,10 +7,8 @@ the preferred one first, and a host that takes a pod under it is held to it, so 
 from collections.abc import Iterator
 from itertools import islice, product
 
-from msgspec.structs import replace
-
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.requirements import Requirement, merged
+from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.fit.rule import Check, DomainRule
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.provisioning.host_refusals import as_host_refusal
@@ -31,7 +29,7 @@ def in_open_domains(host: PlannedNode, asked: PendingPod, variant: Variant) -> I
             return as_host_refusal(found)
         if found:
             choices.append([Requirement(key=key, values=frozenset((value,))) for value in found])
-    return (_within(variant, choice) for choice in islice(product(*choices), MAX_VARIANTS))
+    return (variant.within(choice) for choice in islice(product(*choices), MAX_VARIANTS))
 
 
 def _open_values(key: str, host: PlannedNode, asked: PendingPod, variant: Variant) -> list[str] | Refusal:
@@ -67,9 +65,3 @@ def _possible_values(key: str, host: PlannedNode, variant: Variant) -> frozenset
 
 def _preference(checks: list[Check], value: str) -> int:
     return sum(check.rule.preference(check.prepared, value) for check in checks if isinstance(check.rule, DomainRule))
-
-
-def _within(variant: Variant, choice: tuple[Requirement, ...]) -> Variant:
-    if variant.requirements is None:
-        return variant
-    return replace(variant, requirements=merged((*variant.requirements, *choice)))

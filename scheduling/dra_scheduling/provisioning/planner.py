@@ -19,6 +19,7 @@ from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host, known_refusal, unsuited
+from dra_scheduling.provisioning.evaluate_new_host import evaluate_new_host
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
@@ -267,11 +268,11 @@ class Planner:
         every, plain = host.types, host.types & host.spec.table.plain
         if plain and plain != every and not asked.pod_class.has_devices:
             host.types = plain
-            found = evaluate_host(host, asked, variant, self._hosts.context)
+            found = evaluate_new_host(host, asked, variant, self._hosts.context)
             if isinstance(found, HostPlacement):
                 return found
             host.types = every
-        return evaluate_host(host, asked, variant, self._hosts.context)
+        return evaluate_new_host(host, asked, variant, self._hosts.context)
 
     def _on_new_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
         context = self._hosts.context
@@ -305,7 +306,7 @@ class Planner:
         if within == everything or refusal.reason in NOT_FOR_THE_POD:
             return refusal
         host.types = everything & ~within
-        placement = evaluate_host(host, asked, variant, self._hosts.context)
+        placement = evaluate_new_host(host, asked, variant, self._hosts.context)
         host.types = within
         return refusal if isinstance(placement, Refusal) else LIMIT_REACHED
 
@@ -315,7 +316,7 @@ class Planner:
         if refusal.reason in REASONS.values() or not backoffs.among(host.types, has_devices=has_devices):
             return refusal
         host.spec = msgspec.structs.replace(host.spec, backoffs=TypeBackoffs())
-        placement = evaluate_host(host, asked, variant, self._hosts.context)
+        placement = evaluate_new_host(host, asked, variant, self._hosts.context)
         if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
             return refusal
         told = backoffs.describe(placement.types, has_devices=has_devices)

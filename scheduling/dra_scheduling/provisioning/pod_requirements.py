@@ -33,6 +33,12 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
     terms: tuple[NodeSelectorTerm, ...] = ()
     avoids: bool = True
 
+    def within(self, more: Iterable[Requirement]) -> "Variant":
+        """Return the variant that demands this, too, of a node without a name."""
+        if self.requirements is None:
+            return self
+        return msgspec.structs.replace(self, requirements=merged((*self.requirements, *more)))
+
     def matches(self, name: str, labels: Mapping[str, str]) -> bool:
         """Whether a node that exists meets the variant."""
         return all(term_matches(term, name, labels) for term in self.terms)

@@ -25,6 +25,7 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
 )
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.nodeclaims.launch_failures import has_failed as failed_at
+from dra_scheduling.nodeclaims.launch_failures import in_offerings
 from dra_scheduling.provisioning.in_flight_nodeclaims import has_failed
 from dra_simulator.launch.host_tables import types_of
 
@@ -148,7 +149,8 @@ def _backoffs(claim: NodeClaim, around: NodeClaimSurroundings) -> Iterator[str]:
                 and seconds_of(until) > seconds_of(around.now)
             ):
                 whom = " for pods with devices" if failure is Failure.DEVICES else ""
-                yield f"InstanceType {value.name} rests until {until}{whom}"
+                where = in_offerings(value.status.failed_offerings(failure))
+                yield f"InstanceType {value.name} rests{where} until {until}{whom}"
 
 
 def _disruption(claim: NodeClaim) -> Iterator[str]:

@@ -120,10 +120,21 @@
   daemons: {agent: {wants: [r], selector: {zone: a}}}
   types: {gpu: {devices: {a: 1}, zones: [a, b]}}
   pods: {p: {wants: [r], selector: {zone: b}}, q: {wants: [r], selector: {zone: a}}, s: {wants: [r]}}
-  makes: [{pods: [p], needs: {zone: [b]}}]
+  makes: [{pods: [p], needs: {zone: [b]}}, {pods: [s], needs: {zone: [b]}}]
   refuses:
     q: needs 1 matching free device besides those of DaemonSet kube-system/agent (at most 0 free)
-    s: needs 1 matching free device besides those of DaemonSet kube-system/agent (at most 0 free)
+- name: a pod without a zone goes to the one in which no daemon takes its room
+  pools: {default: {needs: {zone: [a, b, c]}}}
+  daemons: {one: {cpu: 2, selector: {zone: a}}, two: {cpu: 2, selector: {zone: b}}}
+  types: {plain: {cpu: 4, zones: [a, b, c]}}
+  pods: {p: {cpu: 3}}
+  makes: [{pods: [p], needs: {zone: [c]}}]
+- name: daemons of different zones are not added up against a pod that fits beside each
+  pools: {default: {needs: {zone: [a, b, c]}}}
+  daemons: {one: {cpu: 1, selector: {zone: a}}, two: {cpu: 1, selector: {zone: b}}, three: {cpu: 1, selector: {zone: c}}}
+  types: {plain: {cpu: 4, zones: [a, b, c]}}
+  pods: {p: {cpu: 3}}
+  makes: [{pods: [p], needs: {zone: [a]}}]
 - name: daemons of different zones do not contend for a device
   pools: {default: {needs: {zone: [a, b, c]}}}
   daemons: {one: {wants: [r], selector: {zone: a}}, two: {wants: [r], needs: [{zone: [b]}, {zone: [b], arch: amd64}]}}

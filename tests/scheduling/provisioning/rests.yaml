@@ -68,3 +68,39 @@
   nodeclaims: {old: {is: {type: t}, conditions: {Launched: InsufficientCapacity}}}
   pods: {p: {}}
   makes: [{pods: [p]}]
+- name: a type that failed in one zone is made in the others, before a dearer type
+  pools: {default: {needs: {zone: [z1, z2, z3]}}}
+  types:
+    flaky:
+      zones: [z1, z2, z3]
+      status: &failed_in_z1
+        registrationRetryAfter: "2030-01-01T02:00:00Z"
+        registrationFailedOfferings: [{zone: z1, capacityType: on-demand}]
+    dear: {price: 9}
+  pods: {p: {}}
+  makes: [{pods: [p], types: [flaky], needs: {zone: [z2, z3]}}]
+- name: a pod that needs the offering that failed is told which it is
+  types: {flaky: {zones: [z1, z2], status: *failed_in_z1}}
+  pods: {p: {selector: {zone: z1}}}
+  refuses: {p: ["failed to become nodes lately in z1 (on-demand), tried again at 2030-01-01T02:00:00Z"]}
+- name: another capacity type of the zone that failed is made
+  pools: {default: {needs: {capacity: [spot, on-demand]}}}
+  types: {flaky: {offers: [{zone: z1, kind: on-demand, price: 1}, {zone: z1, kind: spot, price: 2}], status: *failed_in_z1}}
+  pods: {p: {}}
+  makes: [{pods: [p], needs: {capacity: [spot]}}]
+- name: an offering whose machine has just failed is avoided before the status says so
+  pools: {default: {needs: {zone: [z1, z2]}}}
+  types: {flaky: {zones: [z1, z2]}}
+  nodeclaims:
+    old: {is: {type: flaky, zone: z1, capacity: on-demand}, pods: [p], conditions: {Launched: true, Registered: RegistrationTimeout}}
+  pods: {p: {}}
+  makes: [{pods: [p], needs: {zone: [z2]}}]
+- name: an offering without its devices is avoided for pods with devices only
+  pools: {default: {needs: {zone: [z1, z2]}}}
+  types:
+    flaky:
+      devices: {a: 1}
+      zones: [z1, z2]
+      status: {retryAfter: "2030-01-01T02:00:00Z", deviceFailedOfferings: [{zone: z1, capacityType: on-demand}]}
+  pods: {p: {wants: [r]}, q: {selector: {zone: z1}}}
+  makes: [{pods: [p], needs: {zone: [z2]}}, {pods: [q], needs: {zone: [z1]}}]

@@ -307,8 +307,7 @@
   daemons: {agent: {cpu: 2, needs: [{zone: [a], capacity: [spot]}, {zone: [c]}]}}
   types: {small: {cpu: 8, offers: [{zone: a, kind: spot}, {zone: a}, {zone: b}]}}
   pods: {p: {cpu: 7}, q: {cpu: 7, selector: {capacity: on-demand}}, r: {cpu: 4}, s: {cpu: 4, selector: {zone: b}}}
-  makes: [{pods: [q]}, {pods: [r, s], needs: {zone: [b]}}]
-  refuses: {p: insufficient cpu}
+  makes: [{pods: [p], needs: {capacity: ["!spot"], zone: [a, b]}}, {pods: [q]}, {pods: [r, s], needs: {zone: [b]}}]
 - name: a daemon of a zone that a type cannot be had in takes nothing of it
   pools: {default: {needs: {zone: [a, b]}}}
   daemons: {agent: {cpu: 2, selector: {zone: a}}}

@@ -30,8 +30,8 @@ from dra_scheduling.wire import KubernetesObject, write_value
 EVICTIONS = RetryPolicy(backoff=Backoff(1.0, 10.0), longest_asked=10.0)
 MOST_REMEMBERED = 10_000
 ROW_FIELDS = {
-    Failure.DEVICES: ("deviceFailures", "retryAfter"),
-    Failure.REGISTRATION: ("registrationFailures", "registrationRetryAfter"),
+    Failure.DEVICES: ("deviceFailures", "retryAfter", "deviceFailedOfferings"),
+    Failure.REGISTRATION: ("registrationFailures", "registrationRetryAfter", "registrationFailedOfferings"),
 }
 
 
@@ -79,8 +79,9 @@ class StepWriter:
 
     async def change_type(self, value: InstanceType, step: ChangeType) -> None:
         """Write how often in a row a type has failed at something."""
-        count, until = ROW_FIELDS[step.failure]
-        status = {count: step.failures, until: step.retry_after or None}
+        count, until, where = ROW_FIELDS[step.failure]
+        offerings = [{"zone": one.zone, "capacityType": one.capacity_type} for one in step.offerings]
+        status = {count: step.failures, until: step.retry_after or None, where: offerings or None}
         await self._patch(INSTANCE_TYPES, value, {"status": status}, "status")
 
     async def show_type(self, value: InstanceType, status: InstanceTypeStatus) -> None:
