@@ -5,11 +5,11 @@ their order and each call of `decide` with what came of it. Values are written a
 recording that decisions do not read: neither environment nor commands of a pod.
 """
 
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any
 
 import msgspec
-from msgspec.structs import replace
 
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
@@ -43,6 +43,8 @@ from dra_scheduling.wire.decode_errors import fault_of, missing_field
 FORMAT = "dra-scheduler/recording/v1"
 LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 """A copy of a whole object, containers included."""
+WORD = re.compile(r"[\w.:/+-]{0,253}")
+"""What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
 
 Json = dict[str, Any]
 LateCall = tuple[int, int]
@@ -124,20 +126,23 @@ def read_line(line: bytes) -> KubernetesObject | RecordedMoment:
 
 def written(value: KubernetesObject) -> Json:
     """Return an object as it is recorded."""
-    notes = value.metadata.annotations
-    if LAST_APPLIED_ANNOTATION in notes:
-        kept = {key: text for key, text in notes.items() if key != LAST_APPLIED_ANNOTATION}
-        value = replace(value, metadata=replace(value.metadata, annotations=kept))
-    return write(value)
+    return _without_copies(write(value))  # type: ignore[no-any-return]  # a dict stays one
 
 
-def _without_copies(plain: object) -> object:
-    """Return plain values without the copies of whole objects that pods in a state may carry as annotations."""
-    if isinstance(plain, dict):
-        return {key: _without_copies(value) for key, value in plain.items() if key != LAST_APPLIED_ANNOTATION}
+def _without_copies(plain: Any) -> Any:  # noqa: ANN401  any JSON
+    """Return plain values without the annotations in which tools keep copies of objects or of their containers."""
     if isinstance(plain, list | tuple):
         return [_without_copies(value) for value in plain]
-    return plain
+    if not isinstance(plain, dict):
+        return plain
+    kept = {key: _without_copies(value) for key, value in plain.items() if key != LAST_APPLIED_ANNOTATION}
+    match kept:
+        case {
+            "metadata": {"annotations": dict(notes)},
+            "spec": {"containers": _} | {"template": {"spec": {"containers": _}}},
+        }:
+            kept["metadata"]["annotations"] = {key: text for key, text in notes.items() if WORD.fullmatch(str(text))}
+    return kept
 
 
 def decisions_in_bytes(decisions: Decisions) -> bytes:

@@ -107,7 +107,12 @@ def test_nothing_of_the_environment_and_commands_of_a_pod_is_recorded() -> None:
             "name": "p",
             "namespace": "default",
             "uid": "u",
-            "annotations": {"kubectl.kubernetes.io/last-applied-configuration": SECRET, "kept": "yes"},
+            "annotations": {
+                "kubectl.kubernetes.io/last-applied-configuration": SECRET,
+                "kapp.k14s.io/original": str(container),
+                "vault.example.com/command": f"login {SECRET}",
+                "kept": "yes",
+            },
         },
         "spec": {"schedulerName": "dra-scheduler", "containers": [container]},
     }
