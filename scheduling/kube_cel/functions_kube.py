@@ -160,16 +160,18 @@ _SHAPES: dict[str, tuple[str, int]] = {
 _DATE = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 
 
-def _has_shape(name: str, string: str) -> bool:
+def has_shape(name: str, string: str) -> bool:
+    """Whether the string is a name of that format, such as `dns1123Label`."""
     pattern, length = _SHAPES[name]
     if name.endswith("Prefix") and string.endswith("-"):
         string = string[:-1] + "a"
     return len(string) <= length and re.fullmatch(pattern, string) is not None
 
 
-def _is_qualified_name(string: str) -> bool:
+def is_label_key(string: str) -> bool:
+    """Whether the string is a qualified name, as the keys of labels are."""
     prefix, slash, name = string.rpartition("/")
-    return _has_shape("labelValue", name) and bool(name) and (not slash or _has_shape("dns1123Subdomain", prefix))
+    return has_shape("labelValue", name) and bool(name) and (not slash or has_shape("dns1123Subdomain", prefix))
 
 
 def _is_base64(string: str) -> bool:
@@ -193,7 +195,7 @@ def _is_date(string: str) -> bool:
 
 
 _CHECKS: dict[str, Callable[[str], bool]] = {
-    "qualifiedName": _is_qualified_name,
+    "qualifiedName": is_label_key,
     "uri": is_url,
     "byte": _is_base64,
     "date": _is_date,
@@ -211,5 +213,5 @@ def validate(value: Value, string: Value) -> Maybe:
     if not isinstance(value, NamedFormat):
         raise no_such_overload()
     check = _CHECKS.get(value.name)
-    is_valid = check(text(string)) if check else _has_shape(value.name, text(string))
+    is_valid = check(text(string)) if check else has_shape(value.name, text(string))
     return ABSENT if is_valid else Maybe(((f"does not match the {value.name} format",),))

@@ -5,7 +5,7 @@ offline: the API server refuses such slices
 assignments:
   first: {node: n1, devices: {gpu: [gpu.example.com/healthy/gpu-0]}}
 pending:
-  second: {message: 'claim "gpu" request "gpu" (class gpu.example.com): needs 1 matching free device (at most 0 free)', reasons: {NotEnoughDevices: 1}}
+  second: {message: 'claim "gpu" request "gpu" (class gpu.example.com): needs 1 matching free device (at most 0 free; devices of ResourceSlice two are ignored: a nodeSelector must have exactly one term)', reasons: {NotEnoughDevices: 1}}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -77,16 +77,22 @@ def test_what_closes_a_pool_is_shown_where_it_stands(slices: list[str], finding:
     ("capacity", "finding"),
     [
         ("{value: -1}", '"].value: expected no negative amount, got -1'),
-        ("{value: 8, requestPolicy: {validRange: {min: 1, step: 0}}}", "requestPolicy.validRange.step: expected more"),
         (
-            "{value: 8, requestPolicy: {validRange: {min: 4, max: 2}}}",
-            "requestPolicy.validRange.max: expected at least",
+            "{value: 8, requestPolicy: {default: 1, validRange: {min: 1, step: 0}}}",
+            "requestPolicy.validRange.step: expected more",
         ),
         (
-            "{value: 8, requestPolicy: {validRange: {min: 9}}}",
-            "requestPolicy.validRange.min: expected an amount from 0",
+            "{value: 8, requestPolicy: {default: 1, validRange: {min: 4, max: 2}}}",
+            "requestPolicy.validRange.max: 2 is less than min",
         ),
-        ("{value: 8, requestPolicy: {validValues: ['1', '9']}}", "requestPolicy.validValues[1]: expected an amount"),
+        (
+            "{value: 8, requestPolicy: {default: 1, validRange: {min: 9}}}",
+            "requestPolicy.validRange.min: 9 is more than the capacity",
+        ),
+        (
+            "{value: 8, requestPolicy: {default: 1, validValues: ['1', '9']}}",
+            "requestPolicy.validValues[1]: 9 is more than the capacity",
+        ),
         (
             "{value: 8, requestPolicy: {default: 9}}",
             "$.spec.devices[0].capacity: expected room for a request that names",

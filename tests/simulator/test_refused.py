@@ -35,7 +35,7 @@ def pod(spec: str) -> str:
         (CLAIM.replace("SPEC", f"requests: [{{name: r, firstAvailable: [{EIGHT}, {{name: t}}]}}]"), "firstAvailable"),
         (asking("tolerations: [{key: k, operator: Like}]"), "tolerations[0].operator"),
         (asking("tolerations: [{key: k, operator: Exists, effect: PreferNoSchedule}]"), "tolerations[0].effect"),
-        (asking("tolerations: [{operator: Equal}]"), "tolerations[0].operator"),
+        (pod("containers: [{name: m}], tolerations: [{operator: Equal}]"), "tolerations[0].operator"),
         (asking(f"tolerations: {many('toleration', 17)}"), "exactly.tolerations"),
         (asking(f"selectors: {many('cel', 33)}"), "exactly.selectors"),
         (CLAIM.replace("SPEC", f"constraints: {many('at', 33)}"), "devices.constraints"),

@@ -23,7 +23,8 @@ def with_missing_slices(
         names = [one.name for one in ignored if any(each.selection.may_select(one.key.driver) for each in criteria)]
         if names:
             why = "a nodeSelector must have exactly one term"
-            return _followed_by(refusal, f"devices of ResourceSlice {listed(names)} are ignored: {why}")
+            detail = f"devices of ResourceSlice {listed(names)} are ignored: {why}"
+            return replace(refusal, details=(*refusal.details, detail))
     if refusal.reason != NO_MATCH:
         return refusal
     drivers = pools.drivers_on(node)

@@ -4,6 +4,7 @@ import re
 
 from dra_scheduling.instancetypes.instance_type_faults import Findings
 from dra_scheduling.model.instancetypes import DeviceGroup
+from dra_scheduling.model.slices import Device
 
 MOST_CONDITIONS = 4
 _LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
@@ -11,7 +12,7 @@ CONDITION = re.compile(rf"({_LABEL}(\.{_LABEL})*/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A
 LONGEST_CONDITION = 316
 
 
-def check_binding_conditions(group: DeviceGroup, path: str, findings: Findings) -> None:
+def check_binding_conditions(group: DeviceGroup | Device, path: str, findings: Findings) -> None:
     """Note conditions that no driver could publish; those of success and of failure go together."""
     ready, failed = group.binding_conditions, group.binding_failure_conditions
     _check_names(ready, f"{path}.bindingConditions", findings)

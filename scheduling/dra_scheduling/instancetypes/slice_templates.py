@@ -84,9 +84,14 @@ def _numbered(parts: Iterable[Part]) -> Iterator[tuple[int, int, Part]]:
 def _parts(pool: DriverPool) -> Iterator[Part]:
     for start in range(0, len(pool.counter_sets), MOST_COUNTER_SETS):
         yield Part(driver=pool.driver, counter_sets=pool.counter_sets[start : start + MOST_COUNTER_SETS])
-    most = MOST_SPECIAL_DEVICES if any(map(_is_special, pool.devices)) else MOST_DEVICES
+    most = most_in_a_slice(pool.devices)
     for start in range(0, len(pool.devices), most):
         yield Part(driver=pool.driver, devices=pool.devices[start : start + most])
+
+
+def most_in_a_slice(devices: Iterable[Device]) -> int:
+    """Return how many of these devices the API server takes in one slice."""
+    return MOST_SPECIAL_DEVICES if any(map(_is_special, devices)) else MOST_DEVICES
 
 
 def _is_special(device: Device) -> bool:

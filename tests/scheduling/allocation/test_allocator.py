@@ -176,7 +176,7 @@ def test_a_failing_selector_means_that_the_device_does_not_match_and_is_shown() 
 def test_a_class_that_looks_at_the_driver_keeps_foreign_devices_from_the_request_selector() -> None:
     world = World(resource_slice("nics", devices(1), driver=NIC_DRIVER, node="n1"))
     says = f'claim "c0" request "gpu" (class gpu.example.com, selector {SIZE} >= 1): no device matches'
-    assert world.says(at_least(1)) == says
+    assert world.says(at_least(1)) == f"{says}, the node has published no ResourceSlices of a requested driver"
 
 
 @pytest.mark.parametrize(

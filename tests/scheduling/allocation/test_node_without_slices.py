@@ -169,7 +169,7 @@ def test_a_selector_with_two_terms_is_named_on_the_nodes_it_means_until_it_goes(
         return told(survey(query, NodePlace(rack, {"rack": rack}), index, Ledger()))
 
     assert index.apply(ignored).concerns("a")
-    assert said("a").endswith("ResourceSlice racks are ignored: a nodeSelector must have exactly one term")
+    assert said("a").endswith("ResourceSlice racks are ignored: a nodeSelector must have exactly one term)")
     assert said("c") == NOTHING_PUBLISHED
     assert index.remove("racks").concerns("a")
     assert said("a") == NOTHING_PUBLISHED

@@ -1,0 +1,108 @@
+"""What the API server refuses of the fields of a pod that scheduling reads (pkg/apis/core/validation of Kubernetes)."""
+
+from collections.abc import Mapping
+
+from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
+from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
+from dra_scheduling.wire import WireFault
+from dra_simulator.api_validation.validators import (
+    DNS_LABEL,
+    LABEL_KEY,
+    LABEL_VALUE,
+    NODE_SELECTOR_TERM,
+    OBJECT_NAME,
+    TOLERATION,
+    Faults,
+    Json,
+    all_of,
+    at,
+    keys,
+    one_of,
+    required,
+    text,
+    unique,
+)
+from kube_cel.quantity import NANO_PER_UNIT, Quantity
+
+CLAIM_SOURCES = ("resourceClaimName", "resourceClaimTemplateName")
+
+
+def _one_source(entry: Json, path: str) -> Faults:
+    sources = [key for key in CLAIM_SOURCES if entry.get(key) is not None]
+    if len(sources) != 1:
+        yield WireFault(path, f"expected one of {', '.join(CLAIM_SOURCES)}, got {'both' if sources else 'neither'}")
+
+
+def _containers(spec: Json, path: str) -> Faults:
+    names = {entry.get("name") for entry in spec.get("resourceClaims") or () if entry}
+    listed = at("*.name", text(names.__contains__, "an entry of spec.resourceClaims"))
+    for field in ("initContainers", "containers"):
+        yield from at(f"{field}.*.resources", at("claims", listed, _used_once), _CONTAINER_RESOURCES)(spec, path)
+
+
+def _used_once(claims: Json, path: str) -> Faults:
+    for number, entry in enumerate(claims if isinstance(claims, list) else ()):
+        if isinstance(entry, Mapping) and entry in claims[:number]:
+            problem = f"expected each claim and request once, {entry.get('name')} is there before"
+            yield WireFault(f"{path}[{number}]", problem)
+
+
+def _amounts(amounts: Json, path: str) -> Faults:
+    for name, amount in amounts.items():
+        if _nano(amount) < 0:
+            yield WireFault(f'{path}["{name}"]', f"expected no negative amount, got {amount}")
+        elif is_extended_name(name) and _nano(amount) % NANO_PER_UNIT:
+            yield WireFault(f'{path}["{name}"]', f"expected a whole number, got {amount}")
+
+
+def _within_limits(resources: Json, path: str) -> Faults:
+    limits = resources.get("limits") or {}
+    for name, amount in (resources.get("requests") or {}).items():
+        here, limit = f'{path}.requests["{name}"]', limits.get(name)
+        is_exact = is_explicit_name(name) or name.startswith(HUGEPAGES_PREFIX)
+        if limit is None:
+            if is_exact:
+                yield WireFault(here, "expected a limit of the same amount: this resource cannot be overcommitted")
+        elif is_exact and _nano(amount) != _nano(limit):
+            yield WireFault(here, f"expected as much as the limit of {limit}, got {amount}")
+        elif _nano(amount) > _nano(limit):
+            yield WireFault(here, f"expected at most the limit of {limit}, got {amount}")
+
+
+def _key_unless_exists(toleration: Json, path: str) -> Faults:
+    if not toleration.get("key") and toleration.get("operator") != "Exists":
+        yield WireFault(f"{path}.operator", "expected Exists where no key is named")
+
+
+def _is_for_pods(name: str) -> bool:
+    return name in {"cpu", "memory"} or name.startswith(HUGEPAGES_PREFIX)
+
+
+def _is_for_containers(name: str) -> bool:
+    return _is_for_pods(name) or name == "ephemeral-storage" or "/" in name
+
+
+def _nano(amount: object) -> int:
+    try:
+        return Quantity.of(amount).nano if isinstance(amount, str | int | float) else 0
+    except ValueError:
+        return 0
+
+
+_OF_CONTAINER = all_of(keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
+_OF_POD = all_of(keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
+_CONTAINER_RESOURCES = all_of(at("requests", _OF_CONTAINER), at("limits", _OF_CONTAINER), _within_limits)
+POD_SPEC = all_of(
+    unique("resourceClaims.*.name"),
+    at("resourceClaims.*", required("name", DNS_LABEL), _one_source, *(at(one, OBJECT_NAME) for one in CLAIM_SOURCES)),
+    unique("containers.*.name", "initContainers.*.name"),
+    _containers,
+    at("resources", at("requests", _OF_POD), at("limits", _OF_POD)),
+    at("tolerations.*", TOLERATION, _key_unless_exists),
+    # Gt and Lt are behind a feature gate, which a cluster may have on.
+    at("tolerations.*.operator", one_of("Exists", "Equal", "Gt", "Lt")),
+    at("tolerations.*.effect", one_of("NoSchedule", "PreferNoSchedule", "NoExecute")),
+    at("nodeSelector", keys(LABEL_KEY), at("*", LABEL_VALUE)),
+    at("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.*", NODE_SELECTOR_TERM),
+    at("affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution.*.preference", NODE_SELECTOR_TERM),
+)

@@ -1,0 +1,69 @@
+"""`dra check` and a real API server refuse the same objects."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_cases.command import dra
+from dra_controlplane.client import ApiClient, ApiError, Json
+
+DRA = "resource.k8s.io/v1"
+POOL = "driver: d.org, pool: {name: p, resourceSliceCount: 2}"
+DEVICE = POOL + ", allNodes: true, devices: [{name: d, %s}]"
+POD = "containers: [{name: m, image: i}], %s"
+REQUIRED = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [%s]}}}"
+SHARED = "allowMultipleAllocations: true, capacity: {m: {value: 16, requestPolicy: {%s}}}"
+FRAMES = {
+    "device": (DRA, "ResourceSlice", DEVICE),
+    "policy": (DRA, "ResourceSlice", DEVICE % SHARED),
+    "slice": (DRA, "ResourceSlice", POOL + ", %s"),
+    "pool": (DRA, "ResourceSlice", "allNodes: true, %s"),
+    "request": (DRA, "ResourceClaim", "devices: {requests: [{name: r, exactly: {deviceClassName: d, %s}}]}"),
+    "claim": (DRA, "ResourceClaim", "devices: {%s}"),
+    "class": (DRA, "DeviceClass", "%s"),
+    "resources": ("v1", "Pod", "containers: [{name: m, image: i, resources: {%s}}]"),
+    "pod": ("v1", "Pod", POD),
+    "affinity": ("v1", "Pod", POD % REQUIRED % "{matchExpressions: [{%s}]}"),
+}
+PATHS = {
+    "ResourceSlice": f"/apis/{DRA}/resourceslices",
+    "DeviceClass": f"/apis/{DRA}/deviceclasses",
+    "ResourceClaim": f"/apis/{DRA}/namespaces/default/resourceclaims",
+    "Pod": "/api/v1/namespaces/default/pods",
+}
+CASES = [
+    (verdict, frame, part)
+    for verdict, frames in yaml.safe_load(Path(__file__).with_name("api_validation.yaml").read_bytes()).items()
+    for frame, parts in frames.items()
+    for part in parts
+]
+
+
+def manifest(frame: str, part: str) -> Json:
+    part = re.sub(r"<(\d+)\*(.)>", lambda it: it[2] * int(it[1]), part)
+    part = re.sub(r"<(\d+)\|(.*?)>", lambda it: ", ".join(it[2].replace("#", str(n)) for n in range(int(it[1]))), part)
+    version, kind, spec = FRAMES[frame]
+    content = yaml.safe_load(f"{{{spec % part}}}")
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": "validated"}, "spec": content}
+
+
+@pytest.mark.parametrize(("verdict", "frame", "part"), CASES)
+def test_check_finds_an_error_in_what_a_server_refuses(verdict: str, frame: str, part: str) -> None:
+    findings = json.loads(dra("check", "-", "-o", "json", text=json.dumps(manifest(frame, part))).out)
+
+    assert any(one["severity"] == "error" for one in findings) == (verdict == "refused"), findings
+
+
+@pytest.mark.controlplane
+@pytest.mark.parametrize(("verdict", "frame", "part"), CASES)
+def test_a_real_server_gives_the_same_verdict(api: ApiClient, verdict: str, frame: str, part: str) -> None:
+    body = manifest(frame, part)
+    path = f"{PATHS[body['kind']]}?dryRun=All"
+    if verdict == "accepted":
+        api.request("POST", path, body)
+    else:
+        with pytest.raises(ApiError, match="422 Invalid"):
+            api.request("POST", path, body)
