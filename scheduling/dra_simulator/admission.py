@@ -7,6 +7,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, WireFault, read_as
@@ -83,6 +84,12 @@ class Policies:
         faults = tuple(outside_of_limits(pod, ranges))
         pod, more = in_runtime_class(pod, self._runtime_classes)
         return pod, (*faults, *more)
+
+    def admit_template(self, daemon: DaemonSet) -> DaemonSet:
+        """Return the DaemonSet with its template as admission will leave its pods on nodes to come."""
+        pod, _ = self.admit(daemon.pod)
+        template = msgspec.structs.replace(daemon.spec.template, spec=pod.spec)
+        return msgspec.structs.replace(daemon, spec=msgspec.structs.replace(daemon.spec, template=template))
 
 
 def registered_node(raw: Mapping[str, object]) -> Mapping[str, object]:

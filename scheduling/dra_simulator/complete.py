@@ -215,6 +215,7 @@ def _with_controllers(reader: _Reader) -> Iterator[KubernetesObject]:
     made = _pods_of_workloads(reader, pods, given)
     pods += [pod for one in made for pod in _admitted(reader, created(one, now))]
     given = [with_uid(value) for value in given if not isinstance(value, Pod)]
+    given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
     maker = ClaimMaker(
         {value.key: value for value in given if isinstance(value, ResourceClaim)},
         {key_of(value): value for value in given if isinstance(value, ResourceClaimTemplate)},

@@ -9,8 +9,8 @@ from dra_cases.planning import Json
 from dra_cases.worlds import manifests, standard_classes
 
 
-def simulated(world: Json) -> Json:
-    items = [*standard_classes(), *manifests({"pools": {"default": {}}, **world})]
+def simulated(world: Json, *more: Json) -> Json:
+    items = [*standard_classes(), *manifests({"pools": {"default": {}}, **world}), *more]
     ended = dra("simulate", "-", "-o", "json", "--launch", text=json.dumps({"kind": "List", "items": items}))
     assert ended.code == 0, ended.err
     found: Json = json.loads(ended.out)
@@ -60,3 +60,15 @@ def test_a_daemon_on_a_new_node_is_as_large_as_its_living_pods() -> None:
     )
 
     assert [one["pod"] for one in found["pending"]] == ["default/q"]
+
+
+def test_a_daemon_on_a_new_node_gets_the_defaults_of_a_limit_range() -> None:
+    world = {"types": {"t": {"cpu": 4}}, "pods": {"p": {"cpu": 3}}}
+    metadata = {"name": "agent", "namespace": "agents"}
+    template = {"spec": {"containers": [{"name": "main"}]}}
+    daemon = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": metadata, "spec": {"template": template}}
+    limits = [{"type": "Container", "defaultRequest": {"cpu": 2}}]
+    limit_range = {"apiVersion": "v1", "kind": "LimitRange", "metadata": metadata, "spec": {"limits": limits}}
+
+    assert simulated(world, daemon)["pending"] == []
+    assert "needs 3 (2 free at most)" in simulated(world, daemon, limit_range)["pending"][0]["message"]

@@ -159,3 +159,26 @@ def test_asking_changes_no_plan() -> None:
 def test_the_nearest_type_is_not_simply_the_cheapest(types: Json, pod: Json, nearest: str) -> None:
     supply = explained({"types": types, "pods": {"p": pod}})["supply"]
     assert supply["nearestMiss"]["instanceType"] == nearest
+
+
+FAILED_IN_A = {
+    "registrationRetryAfter": "2031-01-01T00:00:00Z",
+    "registrationFailedOfferings": [{"zone": "a", "capacityType": "on-demand"}],
+}
+
+
+@pytest.mark.parametrize(
+    ("daemons", "status", "reason"),
+    [({"d": {"cpu": 2, "selector": {"zone": "a"}}}, {}, "insufficient cpu"), ({}, FAILED_IN_A, "in a (on-demand)")],
+    ids=["DaemonSet", "back-off"],
+)
+def test_an_obstacle_in_one_zone_is_a_reason_only_for_pods_that_need_it(
+    daemons: Json, status: Json, reason: str
+) -> None:
+    def reasons(selector: Json) -> list[str]:
+        types = {"t": {"cpu": 4, "zones": ["a", "b"], "status": status}}
+        world = {"daemons": daemons, "types": types, "pods": {"p": {"cpu": 3, "selector": selector}}}
+        return said(explained(world)["supply"])["t"]
+
+    assert reasons({}) == reasons({"zone": "b"}) == []
+    assert reason in reasons({"zone": "a"})[0]

@@ -142,6 +142,8 @@ def _without_copies(plain: Any) -> Any:  # noqa: ANN401  any JSON
             "spec": {"containers": _} | {"template": {"spec": {"containers": _}}},
         }:
             kept["metadata"]["annotations"] = {key: text for key, text in notes.items() if WORD.fullmatch(str(text))}
+        case _:
+            pass
     return kept
 
 

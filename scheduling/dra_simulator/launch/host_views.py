@@ -15,12 +15,13 @@ from dra_scheduling.instancetypes import InstanceTypeFault, expand
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
+from dra_scheduling.provisioning.evaluate_new_host import detours
 from dra_scheduling.provisioning.host_refusals import values_text
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.instance_types_host import InstanceTypesHost, conflicts
 from dra_scheduling.provisioning.merge_refusals import REQUIREMENTS_CONFLICT
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.offering_backoff import refusal_of
+from dra_scheduling.provisioning.offering_backoff import TypeBackoffs, refusal_of
 from dra_scheduling.provisioning.open_domains import in_open_domains
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
@@ -172,9 +173,13 @@ class Surveyor:
             of_pool = []
             if not bit & within:
                 of_pool.append(_refusal("LimitReached", "the limits of the NodePool leave no room for it"))
-            if backed_off := backoffs.among(bit, has_devices=self._asked.pod_class.has_devices):
-                of_pool.append(refusal_of(backed_off, "its nodes"))
-            yield self._view(template, table, bit, machine, of_pool)
+            backed_off = backoffs.among(bit, has_devices=self._asked.pod_class.has_devices)
+            views = (
+                self._view(place, table, bit, machine, [*of_pool, *refusals])
+                for place, refusals in _places(template, machine, TypeBackoffs(backed_off))
+            )
+            anywhere = next(views)
+            yield next((view for view in views if not view.refusals), anywhere) if anywhere.refusals else anywhere
         yield from self._left_out(template, {machine.name for machine in table.machines})
 
     def verdict(self) -> tuple[Refusal, ...]:
@@ -256,6 +261,19 @@ def grouped(views: Iterable[TypeView]) -> tuple[TypeGroup, ...]:
         for same in equivalent.values()
     ]
     return tuple(sorted(groups, key=lambda group: (group.view.distance, _price(group.view), group.view.node_pool)))
+
+
+def _places(
+    template: PoolTemplate, machine: Machine, backoffs: TypeBackoffs
+) -> Iterator[tuple[PoolTemplate, list[Refusal]]]:
+    """Yield the NodePool, and then the parts of it that a plan would try, each with the back-off that holds there."""
+    obstacles = [one.term for one in backoffs.every if one.term]
+    obstacles += (term for daemon in machine.unsettled for term in daemon.terms)
+    for term in ((), *detours((machine,), obstacles)):
+        if template.requirements.conflict(term) is None:
+            place = msgspec.structs.replace(template, requirements=template.requirements.narrowed(term))
+            backed_off = backoffs.within(place.requirements).every
+            yield place, [refusal_of(backed_off, "its nodes")] if backed_off else []
 
 
 def _price(view: TypeView) -> tuple[bool, float, str]:
