@@ -127,6 +127,9 @@ def test_alternatives_of_a_request_that_fits_are_not_told() -> None:
 
     assert isinstance(found, Impossible)
     assert (found.refusal.message, found.refusal.details) == (
-        'claim "c" request "nic" (class nic): no device matches',
+        (
+            'claim "c" request "nic" (class nic): no device matches, '
+            "the node has published no ResourceSlices of a requested driver"
+        ),
         (),
     )
