@@ -1,10 +1,11 @@
 """Initialized nodes as hosts of a plan: made once a pod is to be asked of one, the best of its pod class first."""
 
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator
+from itertools import chain
 
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.devices.indexed_slice import Reach
-from dra_scheduling.disruption.disruption_view import DisruptionView
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.hosts import Hosts, there
@@ -14,61 +15,45 @@ from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 
 
 class ExistingNodes:
-    """The nodes that take moved pods.
+    """The nodes that take moved pods. Only those are asked that the statement finds for the pod's class."""
 
-    What nodes say to a pod class as things stand tells which of them are asked at all. Only devices that the moved pods
-    leave behind can turn a refusal into consent, so that of the others those are asked that reach one of them.
-    """
-
-    __slots__ = ("_budget", "_hosts", "_loosened", "_names", "_next", "_situation", "_there", "_view")
+    __slots__ = ("_budget", "_cluster", "_hosts", "_last", "_left", "_situation", "_statement", "_there")
 
     def __init__(
-        self, view: DisruptionView, situation: PendingChanges, hosts: Hosts, loosened: Reach, budget: SearchBudget
+        self, cluster: Cluster, statement: Statement, situation: PendingChanges, hosts: Hosts, budget: SearchBudget
     ) -> None:
-        self._view = view
+        self._cluster = cluster
+        self._statement = statement
         self._situation = situation
         self._hosts = hosts
-        self._loosened = loosened
         self._budget = budget
         self._there = {host.spec.name: host for host in hosts.all if host.spec.origin is Origin.THERE}
-        self._names: dict[Hashable, Sequence[str]] = {}
-        self._next: dict[Hashable, int] = {}
+        self._last: dict[Hashable, tuple[str, ...]] = {}
+        self._left: dict[Hashable, Iterator[str]] = {}
 
     def take(self, asked: PendingPod) -> PlannedNode | None:
         """Return the node that takes the pod from now on, None if there is none."""
         self._hosts.replay_for(asked)
-        names = self._names_for(asked)
-        start = self._next.get(asked.group, 0) if asked.is_monotone else 0
-        for place in range(start, len(names)):
-            # A node that refused one of the group refuses the others: a plan only ever adds to it.
-            self._next[asked.group] = place
-            host = self._host(names[place])
+        # A node that refused one of a monotone group refuses the others: a plan only ever adds to it.
+        if asked.group not in self._left or not asked.is_monotone:
+            self._left[asked.group] = self._statement.evaluate(asked.pod_class, self._budget)
+        names = self._left[asked.group]
+        for name in chain(self._last.pop(asked.group, ()), names):
+            host = self._host(name)
             placement = self._placement(host, asked) if host is not None else None
             if host is not None and placement is not None:
                 host.reserve(asked, placement, self._hosts.context)
                 self._hosts.placed(host, asked, placement)
+                self._last[asked.group] = (name,) if asked.is_monotone else ()
                 return host
-        self._next[asked.group] = len(names)
         return None
-
-    def _names_for(self, asked: PendingPod) -> Sequence[str]:
-        names = self._names.get(asked.group)
-        if names is None:
-            first = self._view.order_of(asked.pod_class, self._budget)
-            names = first
-            if not asked.is_monotone:
-                names = (*first, *self._view.reached(Reach(is_everywhere=True), first))
-            elif asked.pod_class.has_devices:
-                names = (*first, *self._view.reached(self._loosened, first))
-            self._names[asked.group] = names
-        return names
 
     def _host(self, name: str) -> PlannedNode | None:
         if name in self._situation.closed:
             return None
         host = self._there.get(name)
         if host is None:
-            state = self._view.cluster.nodes[name]
+            state = self._cluster.nodes[name]
             if state.node.is_being_set_up:
                 return None
             host = self._there[name] = there(state)

@@ -1,7 +1,7 @@
 """What if these nodes went away: where their pods would go, with which devices, and what would have to be made.
 
-The answer is a plan like any other, with the pods' claims planned anew where nobody else uses them. Nothing of it is
-counted anywhere: cluster, ledger and inventory stay as they are.
+The answer is a plan like any other, with the pods' claims planned anew where nobody else uses them. It is made in a
+statement that evicts the pods and closes the nodes, and is undone with it.
 """
 
 from collections.abc import Iterable, Iterator
@@ -12,6 +12,7 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.existing_nodes import ExistingNodes
 from dra_scheduling.disruption.prices import price_of
@@ -97,8 +98,8 @@ def simulation(
     view: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
 ) -> Iterator["SchedulingSimulation"]:
     """Yield what would become of the pods on these nodes; it is undone with the end of the block, plan and all."""
-    with view.cluster.statement():
-        yield SchedulingSimulation(view, nodes, options)
+    with view.cluster.statement() as statement:
+        yield SchedulingSimulation(view, statement, nodes, options)
 
 
 class SchedulingSimulation:
@@ -109,7 +110,9 @@ class SchedulingSimulation:
 
     __slots__ = ("_planner", "_pods", "_rooms", "_situation", "_stuck", "_view", "moves", "nodes", "relied_on")
 
-    def __init__(self, view: DisruptionView, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS) -> None:
+    def __init__(
+        self, view: DisruptionView, statement: Statement, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
+    ) -> None:
         cluster = view.cluster
         self.nodes = tuple(sorted(name for name in set(nodes) if name in cluster.nodes))
         # Pods of nodes that go in any case want their places, too.
@@ -119,15 +122,14 @@ class SchedulingSimulation:
         moved = [*others, *own]
         self._view = view
         self._pods = {pod.metadata.uid: pod for pod in own}
-        self._situation = view.without(frozenset(self.nodes), moved)
+        self._situation = view.take_away(statement, frozenset(self.nodes), moved)
         plan_options = PlanOptions(now=options.now, budget=options.budget)
         limits = view.limits.without(frozenset(self.nodes))
-        loosened = view.loosened(moved, self._situation.replanning)
         self._stuck: list[Stuck] = []
         self.moves: list[Move] = []
         self.relied_on: set[str] = set()
         self._planner = Planner(cluster, plan_options, self._situation, limits)
-        self._rooms = ExistingNodes(view, self._situation, self._planner.hosts, loosened, options.budget)
+        self._rooms = ExistingNodes(cluster, statement, self._situation, self._planner.hosts, options.budget)
         nominated = self._nominated_elsewhere()
         self._place(pod for pod in others if pod.metadata.uid not in nominated)
         self._place(own)

@@ -93,12 +93,12 @@ class ClaimBook:
         if before is not None:
             self._disown(before)
             if before.metadata.uid != claim.metadata.uid:
-                freed += self._release(_claim_source(before))
+                freed += self._release(claim_source(before))
         self._claims[claim.key] = claim
         owner = special_owner(claim)
         if owner:
             self._special.setdefault(owner, set()).add(claim.key)
-        freed += self.hold(_claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
+        freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
         change = ClusterEvent.NOTHING if self._state_of(claim.key) == state else ClusterEvent.CLAIMS
         is_replaced = before is not None and before.metadata.uid != claim.metadata.uid
         # A status that a statement tries out does not come from the API server.
@@ -112,7 +112,7 @@ class ClaimBook:
         if claim is None:
             return ClusterEvent.NOTHING
         self._disown(claim)
-        freed = self._release(_claim_source(claim))
+        freed = self._release(claim_source(claim))
         return ClusterEvent.CLAIMS | self.forget(key) | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def assume(self, key: ObjectKey, allocation: AllocationResult) -> None:
@@ -243,7 +243,8 @@ class ClaimBook:
             self._changes.changed(node)
 
 
-def _claim_source(claim: ResourceClaim) -> Source:
+def claim_source(claim: ResourceClaim) -> Source:
+    """Return under which name the ledger keeps what the claim's status says."""
     return Source("claim", claim.metadata.uid)
 
 

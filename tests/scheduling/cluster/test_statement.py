@@ -8,6 +8,8 @@ from dra_cases.fleet import DRIVER, NIC, Fleet, claim, device_class, network_dev
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.disruption import DisruptionView
+from dra_scheduling.disruption.simulate_scheduling import simulation
 from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -238,3 +240,22 @@ def test_each_step_costs_the_same_to_undo_in_any_cluster(word: str, nodes: int) 
     with cluster.statement() as trial:
         step(cluster, trial)
     assert cluster.journal.undone == cost
+
+
+def test_what_if_evicts_and_closes_in_the_cluster_itself() -> None:
+    cluster = full(2)
+    with simulation(DisruptionView(cluster), ["n0"]):
+        assert (set(cluster.nodes), cluster.ledger.taken_count) == ({"n1"}, 1)
+    assert (set(cluster.nodes), cluster.ledger.taken_count) == ({"n0", "n1"}, 2)
+
+
+def test_what_if_frees_a_network_device_whose_other_consumer_is_terminating() -> None:
+    fleet = Fleet()
+    fleet.node("n0", "gpu-1")
+    fleet.node("n1", "gpu-1")
+    fleet.show(device_class(NIC), *network_devices(1))
+    fleet.show(claim("shared", [DeviceID(NIC, "network", "net-0")], users=["moves", "ends"], driver=NIC))
+    fleet.pod("moves", "n0", claims={"net": "shared"})
+    fleet.pod("ends", "n0", claims={"net": "shared"}, is_deleting=True)
+    with simulation(DisruptionView(fleet.cluster), ["n0"]) as scenario:
+        assert [move.node for move in scenario.moves] == ["n1"]
