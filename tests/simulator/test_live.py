@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
 from dra_cases.server import ListServer
-from dra_cases.worlds import manifests, standard_classes
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_operator.kinds import BY_PATH

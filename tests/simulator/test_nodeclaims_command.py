@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import Ended, dra
-from dra_cases.planning import Json
-from dra_cases.worlds import manifests, standard_classes
 
 READY: Json = {"type": "Ready", "status": "True"}
 

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import Ended, dra
-from dra_cases.planning import Json
 from dra_cases.server import ListServer
-from dra_cases.worlds import manifests, standard_classes
 
 RESTS_UNTIL = "2031-01-01T00:00:00Z"
 WORLD: Json = {

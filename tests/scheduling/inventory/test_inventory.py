@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from dra_cases.planning import Json
-from dra_cases.worlds import claim_template, manifests
+from dra_builders.shorthand import Json
+from dra_builders.worlds import claim_template, manifests
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.instancetypes import namesake_fault
 from dra_scheduling.inventory import Inventory, MachineTable, Nominee, nominees_of, requested_drivers

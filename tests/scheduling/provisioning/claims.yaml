@@ -161,7 +161,7 @@
   pods: {p: {claims: [c], cpu: 1500m}, q: {claims: [c], cpu: 1500m}}
   makes: [{pods: [p], drivers: []}, {pods: [q], drivers: []}]
 - name: a device that pods wait for is planned with like any other
-  types: {fabric: {devices: [{driver: a, binds: true, ready: [attached], failed: [broken]}]}}
+  types: {fabric: {devices: [{driver: a, binds: true, conditions: [attached], failures: [broken]}]}}
   pods: {p: {wants: [r]}}
   makes: [{pods: [p], types: [fabric], drivers: [a]}]
   then:
@@ -170,7 +170,7 @@
 - name: where nobody waits for devices those that need it are not planned with
   features: {DRADeviceBindingConditions: false}
   types:
-    fabric: {devices: [{driver: a, ready: [attached], failed: [broken]}]}
+    fabric: {devices: [{driver: a, conditions: [attached], failures: [broken]}]}
     plain: {devices: {a: 1}, price: 2}
   pods: {p: {wants: [r]}}
   makes: [{pods: [p], types: [plain]}]

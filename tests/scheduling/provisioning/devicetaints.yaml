@@ -8,7 +8,7 @@
 - name: a claim that tolerates the rule has the device
   devicetaints: {broken: {driver: a, taint: "x=y:NoSchedule"}}
   types: {gpu: {devices: {a: 1}}}
-  pods: {p: {wants: [{name: r, tolerates: [x]}]}}
+  pods: {p: {wants: [{name: r, tolerates: ["x:"]}]}}
   makes: [{pods: [p]}]
 - name: a rule for everything taints the devices of every driver
   devicetaints: {all: {taint: "x:NoExecute"}}

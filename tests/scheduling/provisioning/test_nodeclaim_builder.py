@@ -2,7 +2,7 @@
 
 import pytest
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 from dra_cases.turns import Play
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 from dra_cases.turns import Play
 
 MADE = {"pods": ["p"], "node": "n1", "conditions": {"Launched": True, "Initialized": True}}

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 from dra_cases.turns import Play, Turn, steps_of, unlike
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import PlanOptions

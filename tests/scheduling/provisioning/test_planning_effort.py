@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import pytest
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 from dra_cases.turns import Play
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan

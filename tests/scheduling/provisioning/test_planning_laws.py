@@ -6,7 +6,7 @@ from typing import Any
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 from dra_cases.planoracle import PLUGGED, can_be_served, flaws, zones_of
 from dra_cases.turns import Play, Turn, told
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL

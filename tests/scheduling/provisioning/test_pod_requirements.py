@@ -2,8 +2,9 @@
 
 import pytest
 
-from dra_cases.planning import Json, needs_of
-from dra_cases.worlds import pod_spec
+from dra_builders.shorthand import Json
+from dra_builders.worlds import pod_spec
+from dra_cases.planning import needs_of
 from dra_scheduling.fit.rules import RULES, BarePod, demands, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS, Variant, variants

@@ -5,7 +5,8 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from dra_cases.planning import Json, Plan, given
+from dra_builders.shorthand import Json
+from dra_cases.planning import Plan, given
 from dra_scheduling.model.claims import DeviceRequest
 from dra_scheduling.template_devices import Allotment, Denied, SearchBudget, UnfinishedSearch, within
 from dra_scheduling.template_devices.template_allocator import StaleAllotmentError

@@ -7,7 +7,8 @@ from typing import Any
 import pytest
 import yaml
 
-from dra_cases.planning import Json, Plan, given, needs_of
+from dra_builders.shorthand import Json
+from dra_cases.planning import Plan, given, needs_of
 from dra_scheduling.basics.reasons import fold
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, Denied
 

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from dra_cases.planning import Json, claim_of
+from dra_builders.shorthand import Json, claim_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.model.ids import ObjectKey, PoolKey

@@ -11,7 +11,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import Struct
 
-from dra_cases.planning import Json, Plan
+from dra_builders.shorthand import Json
+from dra_cases.planning import Plan
 from dra_cases.planning import given as devices_of
 from dra_scheduling.allocation.allocation_outcomes import Allocated
 from dra_scheduling.allocation.allocator import allocate

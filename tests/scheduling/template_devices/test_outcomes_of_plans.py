@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dra_cases.planning import Json, Plan
+from dra_builders.shorthand import Json
+from dra_cases.planning import Plan
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, DeviceUse
 

@@ -3,7 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
-from dra_cases.planning import Json, Plan, slice_of
+from dra_builders.shorthand import Json, slice_of
+from dra_cases.planning import Plan
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.template_devices import Allotment, Published

@@ -2,7 +2,8 @@
 
 import pytest
 
-from dra_cases.planning import Json, Plan, given
+from dra_builders.shorthand import Json
+from dra_cases.planning import Plan, given
 from dra_scheduling.template_devices import Allotment, DeviceHost
 
 

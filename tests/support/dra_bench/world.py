@@ -3,6 +3,8 @@
 from collections.abc import Iterator
 from typing import Any
 
+from dra_builders import manifests
+
 Json = dict[str, Any]
 
 DRIVER = "gpu.example.com"
@@ -20,59 +22,36 @@ def node_name(number: int) -> str:
 
 def node(number: int) -> Json:
     name = node_name(number)
-    offered = {"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti", "pods": "110"}
-    ready = {"type": "Ready", "status": "True", "reason": "Ready", "message": "ready"}
-    return {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": name, "uid": name, "labels": {"kubernetes.io/hostname": name}},
-        "status": {"allocatable": offered, "capacity": offered, "conditions": [ready]},
-    }
+    made = manifests.node(name, resources={"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti"})
+    made["metadata"]["uid"] = name
+    return made
 
 
 def resource_slice(number: int) -> Json:
     name = node_name(number)
-    return {
-        "apiVersion": "resource.k8s.io/v1",
-        "kind": "ResourceSlice",
-        "metadata": {"name": f"{name}-gpus"},
-        "spec": {
-            "driver": DRIVER,
-            "nodeName": name,
-            "pool": {"name": name, "generation": 1, "resourceSliceCount": 1},
-            "devices": [device(name, index) for index in range(DEVICES)],
-        },
-    }
+    devices = [device(name, index) for index in range(DEVICES)]
+    return manifests.resource_slice(
+        f"{name}-gpus", driver=DRIVER, pool=manifests.pool(name), devices=devices, nodeName=name
+    )
 
 
 def device(node_: str, index: int) -> Json:
-    attributes = {
-        "uuid": {"string": f"GPU-{node_}-{index}"},
-        "model": {"string": "H100"},
-        "index": {"int": index},
-        "driverVersion": {"version": "580.1.0"},
-    }
-    return {"name": f"gpu-{index}", "attributes": attributes, "capacity": {"memory": {"value": "80Gi"}}}
+    made = manifests.device(
+        f"gpu-{index}", uuid=f"GPU-{node_}-{index}", model="H100", index=index, driverVersion={"version": "580.1.0"}
+    )
+    return {**made, "capacity": {"memory": {"value": "80Gi"}}}
 
 
 def device_class() -> Json:
-    selector = {"cel": {"expression": f'device.driver == "{DRIVER}"'}}
-    return {
-        "apiVersion": "resource.k8s.io/v1",
-        "kind": "DeviceClass",
-        "metadata": {"name": CLASS, "uid": "class"},
-        "spec": {"selectors": [selector], "extendedResourceName": RESOURCE},
-    }
+    made = manifests.device_class(CLASS, f'device.driver == "{DRIVER}"', extended=RESOURCE)
+    made["metadata"]["uid"] = "class"
+    return made
 
 
 def claim_template() -> Json:
-    request = {"name": "gpu", "exactly": {"deviceClassName": CLASS}}
-    return {
-        "apiVersion": "resource.k8s.io/v1",
-        "kind": "ResourceClaimTemplate",
-        "metadata": {"name": TEMPLATE, "namespace": NAMESPACE},
-        "spec": {"spec": {"devices": {"requests": [request]}}},
-    }
+    made = manifests.template(TEMPLATE, manifests.request("gpu", CLASS))
+    made["metadata"]["namespace"] = NAMESPACE
+    return made
 
 
 def pod(number: int, scheduler: str, kind: str) -> Json:
@@ -116,7 +95,7 @@ def running_pod(number: int, node_: str) -> Json:
 
 
 def namespace() -> Json:
-    return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}}
+    return manifests.namespace(NAMESPACE)
 
 
 def cluster(nodes: int) -> Iterator[Json]:

@@ -29,10 +29,17 @@ def node(name: str, *, labels: Mapping[str, str] | None = None, resources: Mappi
     }
 
 
-def device(name: str, **attributes: bool | int | str) -> Json:
+def attribute(value: object) -> Json:
+    """An attribute of the type of its value, or of the values in a list; a mapping is one already."""
+    kinds: dict[type, str] = {bool: "bool", int: "int", str: "string"}
+    if isinstance(value, dict):
+        return value
+    return {f"{kinds[type(value[0])]}s" if isinstance(value, list) else kinds[type(value)]: value}
+
+
+def device(name: str, **attributes: object) -> Json:
     """A device; attributes get the type of their values."""
-    kinds = {bool: "bool", int: "int", str: "string"}
-    return {"name": name, "attributes": {key: {kinds[type(value)]: value} for key, value in attributes.items()}}
+    return {"name": name, "attributes": {key: attribute(value) for key, value in attributes.items()}}
 
 
 def numbered(count: int, *, first: int = 0, **attributes: bool | int | str) -> list[Json]:

@@ -5,6 +5,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from dra_builders import manifests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -173,8 +174,7 @@ class Fleet:
 
 def device_class(name: str) -> Json:
     """Return the class of all devices of the driver with this name."""
-    selector = {"cel": {"expression": f'device.driver == "{name}"'}}
-    return _object("resource.k8s.io/v1", "DeviceClass", name, {"selectors": [selector]})
+    return manifests.device_class(name, f'device.driver == "{name}"')
 
 
 def claim(
@@ -187,15 +187,14 @@ def claim(
     driver: str = DRIVER,
 ) -> Json:
     """Return a claim that has these devices for pods of these names; an owner is the pod that it was made for."""
-    exactly = {"deviceClassName": driver, "allocationMode": "ExactCount", "count": count or len(devices) or 1}
-    spec = {"devices": {"requests": [{"name": "gpu", "exactly": exactly}]}}
+    asked = manifests.request("gpu", driver, allocationMode="ExactCount", count=count or len(devices) or 1)
     status: Json = {"reservedFor": [_user(one) for one in users]}
     if devices:
         results = [{"request": "gpu", "driver": d.driver, "pool": d.pool, "device": d.device} for d in devices]
         status["allocation"] = {"devices": {"results": results}, **_selector_of(devices[0])}
     owners = [{"apiVersion": "v1", "kind": "Pod", "name": owner, "uid": f"uid-{owner}", "controller": True}]
     return {
-        **_object("resource.k8s.io/v1", "ResourceClaim", name, spec),
+        **manifests.claim(name, asked),
         "metadata": {
             "name": name,
             "namespace": "default",

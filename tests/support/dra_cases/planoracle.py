@@ -9,7 +9,7 @@ want devices they run everywhere, and no devices are on the network.
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import product
 
-from dra_cases.planning import Json
+from dra_builders.shorthand import Json
 
 PLUGGED = "example.com/dev"
 Asked = tuple[str, int]

@@ -6,8 +6,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from dra_cases.planning import Json, needs_of
-from dra_cases.worlds import SHORT, amounts, manifests, standard_classes, taint
+from dra_builders.shorthand import Json, taint
+from dra_builders.worlds import SHORT, amounts, manifests, standard_classes
+from dra_cases.planning import needs_of
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule

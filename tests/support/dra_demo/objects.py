@@ -74,12 +74,7 @@ def _in_demo(value: Json) -> Json:
 
 
 def _gpu(number: int, driver: str) -> Json:
-    return {
-        "name": f"gpu-{number}",
-        "attributes": {
-            "type": {"string": "gpu"},
-            "productName": {"string": "NVIDIA H100 80GB HBM3"},
-            "driverVersion": {"version": driver},
-        },
-        "capacity": {"memory": {"value": "80Gi"}},
-    }
+    made = manifests.device(
+        f"gpu-{number}", type="gpu", productName="NVIDIA H100 80GB HBM3", driverVersion={"version": driver}
+    )
+    return {**made, "capacity": {"memory": {"value": "80Gi"}}}

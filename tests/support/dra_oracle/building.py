@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from dra_builders.manifests import attribute, device_class
 from dra_oracle.publishing import DRIVERS, LABELS, NODE
 from dra_oracle.world import STABLE_FEATURES, Json, World
 
@@ -10,7 +11,7 @@ GPU, NIC = DRIVERS
 
 def device(name: str, attributes: Json | None = None, **more: object) -> Json:
     """A device; attributes are plain texts and numbers."""
-    typed = {key: {"string" if isinstance(value, str) else "int": value} for key, value in (attributes or {}).items()}
+    typed = {key: attribute(value) for key, value in (attributes or {}).items()}
     return {"name": name, **({"attributes": typed} if typed else {}), **more}
 
 
@@ -52,11 +53,6 @@ def claim(*requests: Json, **more: object) -> Json:
 def held(name: str, pool: str = "p", **more: object) -> Json:
     """A result of somebody else's allocation."""
     return {"request": "r", "driver": GPU, "pool": pool, "device": name, **more}
-
-
-def device_class(name: str, *selectors: str) -> Json:
-    """A class."""
-    return {"metadata": {"name": name}, "spec": {"selectors": [{"cel": {"expression": text}} for text in selectors]}}
 
 
 def world(slices: Sequence[Json], *claims: Json, taken: Sequence[Json] = (), extra: Sequence[str] = ()) -> World:

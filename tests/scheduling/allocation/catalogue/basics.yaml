@@ -65,7 +65,7 @@
 - name: a device of a zone carries the zone into the result
   slices: [{node: {zone: z1}, devices: [d1]}]
   gives: [[r0 d1]]
-  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [z1]}]}]}]
+  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [z1]}]}]}]
 - name: a device of another zone is out of reach
   slices: [{node: {zone: z2}, devices: [d1]}]
   says: no device matches
@@ -85,7 +85,7 @@
   slices: [{name: s1, node: {zone: z1}, devices: [d1]}, {name: s2, node: all, pool: x, devices: [d2]}]
   claims: [[{name: r0, count: 2}]]
   gives: [[r0 d1, r0 d2]]
-  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [z1]}]}]}]
+  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [z1]}]}]}]
 - name: a device that binds to the node it is used on pins its claim
   slices: [{node: {zone: z1}, devices: [{name: d1, binds: true}]}]
   gives: [[r0 d1]]

@@ -81,7 +81,7 @@
 - name: a device says that it is in a zone
   slices: [{node: each, pool: p, devices: [{name: d1, node: {zone: z1}}]}]
   gives: [[r0 d1]]
-  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [z1]}]}]}]
+  reach: [{nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [z1]}]}]}]
 - name: devices of a zone, of the node, of all nodes and of another pool
   slices:
   - {node: each, pool: p, devices: [{name: d1, node: {zone: z1}}, {name: d2, node: n1}, {name: d3, node: all}]}

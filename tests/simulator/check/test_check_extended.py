@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import made, manifests
 from dra_cases.command import dra
-from dra_cases.planning import Json
-from dra_cases.worlds import made, manifests
 
 NAME = "x.org/g"
 NEVER = "is never served by the devices of the input, all of them free: "

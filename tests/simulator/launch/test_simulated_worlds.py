@@ -8,14 +8,14 @@ from typing import Any
 import pytest
 import yaml
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import dra
-from dra_cases.planning import Json
 from dra_cases.turns import told
-from dra_cases.worlds import manifests, standard_classes
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.wire import read_as
 
-WORLDS = Path(__file__).parent.parent / "scheduling" / "provisioning"
+WORLDS = Path(__file__).parents[2] / "scheduling" / "provisioning"
 
 
 # What the time is nobody says in files: types rest until a moment after the last that was created.

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import dra
-from dra_cases.planning import Json
-from dra_cases.worlds import manifests, standard_classes
 
 Write = Callable[[str, str], str]
-SAMPLES = Path(__file__).parents[2] / "manifests" / "samples"
+SAMPLES = Path(__file__).parents[3] / "manifests" / "samples"
 NEW_NODE = [str(SAMPLES / "new-node.yaml"), str(SAMPLES / "instancetypes")]
 GPU: Json = {"pools": {"default": {}}, "types": {"gpu": {"devices": {"a": 1}}}}
 

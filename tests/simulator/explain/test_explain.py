@@ -9,7 +9,7 @@ import pytest
 from dra_cases.command import dra
 
 Write = Callable[[str, str], str]
-CASES = Path(__file__).parent.parent / "cases"
+CASES = Path(__file__).parents[2] / "cases"
 
 
 def case(name: str) -> str:

@@ -2,9 +2,9 @@
 
 import json
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import Ended, dra
-from dra_cases.planning import Json
-from dra_cases.worlds import manifests, standard_classes
 
 
 def asked(world: Json, *words: str) -> Ended:

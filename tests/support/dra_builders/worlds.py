@@ -1,13 +1,24 @@
 """Worlds in which nodes are planned, written as short YAML, as ordinary manifests.
 
-The words are those of `tests/scheduling/provisioning/README.md`. Whoever has the manifests can hand them to the
+The words are those of `README.md` beside this file. Whoever has the manifests can hand them to the
 library, to `dra simulate` or to an API server.
 """
 
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from dra_cases.planning import CLASSES, LABELS, Json, Written, claim_of, device, expressions, slice_of
+from dra_builders.shorthand import (
+    CLASSES,
+    LABELS,
+    Json,
+    Written,
+    claim_of,
+    device,
+    expressions,
+    slice_of,
+    taint,
+    toleration,
+)
 from dra_scheduling.model.instancetypes import NODE_CLASS_LABEL
 from dra_scheduling.model.namespaces import ADMIN_ACCESS_LABEL
 from dra_scheduling.wire import write
@@ -219,7 +230,7 @@ def pod_spec(said: Json) -> Json:
         "nodeName": said.get("runs", ""),
         "nodeSelector": {SHORT.get(key, key): str(value) for key, value in said.get("selector", {}).items()},
         "affinity": {"nodeAffinity": _affinity(said)},
-        "tolerations": [_toleration(each) for each in said.get("tolerates", [])],
+        "tolerations": [toleration(each) for each in said.get("tolerates", [])],
         "containers": [container],
         "resourceClaims": claims,
     }
@@ -233,13 +244,6 @@ def room(said: Json) -> Json:
 def amounts(written: Json) -> Json:
     """Return amounts as the API has them."""
     return {key: str(value) for key, value in written.items()}
-
-
-def taint(written: str) -> Json:
-    """`key:Effect` or `key=value:Effect`."""
-    text, _, effect = written.rpartition(":")
-    key, _, value = text.partition("=")
-    return {"key": key, **({"value": value} if value else {}), "effect": effect}
 
 
 def _affinity(said: Json) -> Json:
@@ -257,11 +261,6 @@ def _affinity(said: Json) -> Json:
         for each in said.get("prefers", [])
     ]
     return found
-
-
-def _toleration(written: str) -> Json:
-    key, _, effect = written.rpartition(":")
-    return {"key": key, "operator": "Exists", "effect": effect}
 
 
 def _copies(key: str, said: Json) -> list[str]:

@@ -4,9 +4,9 @@ import json
 
 import pytest
 
+from dra_builders.shorthand import Json
+from dra_builders.worlds import TYPE_LABEL, made, manifests, standard_classes
 from dra_cases.command import dra
-from dra_cases.planning import Json
-from dra_cases.worlds import TYPE_LABEL, made, manifests, standard_classes
 
 UNUSED = "warning InstanceType t $.spec.requirements: no NodePool of the input can use it"
 OF_POOL = "warning NodePool p $.spec.template.spec.requirements"
