@@ -74,7 +74,9 @@ class ClaimBook:
 
     def intended_allocation(self, key: ObjectKey) -> AllocationResult | None:
         """Return the allocation that is on its way to this claim, with its node selector, if there is one."""
-        return next((intent.allocation for _, intent in self._intents_for(key)), None)
+        # Should they disagree, the order of arrival must not decide: a rollback changes it.
+        first = min(self._intents_for(key), key=lambda one: (one[0], one[1].entry), default=None)
+        return None if first is None else first[1].allocation
 
     def intended_consumers(self, key: ObjectKey) -> frozenset[str]:
         """Return the uids of the pods that are about to become consumers of the claim."""

@@ -196,3 +196,14 @@ def test_a_committed_allocation_ends_with_its_claim() -> None:
     cluster = with_allocated_claim()
     assert cluster.remove(ResourceClaim, CLAIMS["preemptor"].key) & ClusterEvent.DEVICES
     assert not cluster.ledger.is_taken(GPU)
+
+
+def test_a_trial_does_not_change_which_of_two_intended_allocations_counts() -> None:
+    cluster, key = scheduler_of(*ONE_GPU).cluster, CLAIMS["preemptor"].key
+    found = assignment_in(cluster)
+    cluster.assume(found)
+    cluster.claims.assume(key, replace(found.claims[0].allocation, node_selector=None))
+    before = cluster.claims.intended_allocation(key)
+    with cluster.statement() as trial:
+        trial.evict(PREEMPTOR, EvictedAs.GONE)
+    assert cluster.claims.intended_allocation(key) == before
