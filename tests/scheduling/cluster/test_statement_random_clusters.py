@@ -30,7 +30,9 @@ def orders_of(cluster: Cluster) -> dict[str, list[str]]:
 
 def seen_of(cluster: Cluster) -> tuple[object, ...]:
     """Return all that anybody is told about the cluster: its state, its decisions and its plans."""
-    return state_of(cluster), answers_of(cluster), orders_of(cluster), plan(cluster, cluster.pending())
+    # Orders first, so that every class is ranked before the cycle. When a device that many nodes reach is taken, only
+    # the best node is scored anew: a class that is first ranked after that may prefer another node, trial or not.
+    return state_of(cluster), orders_of(cluster), answers_of(cluster), plan(cluster, cluster.pending())
 
 
 @settings(max_examples=120, deadline=None)
