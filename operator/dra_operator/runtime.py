@@ -17,7 +17,7 @@ from dra_operator.api.discovery import optional, unserved
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Election, Leadership
 from dra_operator.api.permissions import missing, needed
-from dra_operator.kinds import WatchedKinds
+from dra_operator.api_resources import WatchedKinds
 from dra_operator.logs import log
 from dra_operator.metrics import DEVICES, WATCH_VERSION
 from dra_operator.pacing import Clock, LevelGate

@@ -6,7 +6,7 @@ from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
 from dra_kube.resources import Resource
 from dra_operator.api.permissions import Permission, needed
-from dra_operator.kinds import OPTIONAL, WATCHED
+from dra_operator.api_resources import OPTIONAL, WATCHED
 from dra_operator.settings import Role, Settings
 from dra_scheduling.model.kinds import REGISTRY
 

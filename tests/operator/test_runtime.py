@@ -5,7 +5,7 @@ import kopf
 import pytest
 
 from dra_operating.clock import ManualClock
-from dra_operator.kinds import WATCHED
+from dra_operator.api_resources import WATCHED
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
 from dra_operator.watch.handlers import stop

@@ -12,7 +12,7 @@ from dra_cases.command import dra
 from dra_cases.server import ListServer
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
-from dra_operator.kinds import BY_PATH
+from dra_operator.api_resources import BY_PATH
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.wire import write
 from dra_simulator.complete import complete

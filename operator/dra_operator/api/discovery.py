@@ -3,7 +3,7 @@
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
-from dra_operator.kinds import BIND_REQUESTS, EVERY_KIND, NODES, PODS, WatchedKinds
+from dra_operator.api_resources import BIND_REQUESTS, EVERY_KIND, NODES, PODS, WatchedKinds
 
 
 async def unserved(api: Api, kinds: WatchedKinds = EVERY_KIND) -> tuple[str, ...]:

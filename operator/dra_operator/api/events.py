@@ -12,7 +12,7 @@ import msgspec
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, Sleep, retry
-from dra_operator.kinds import BY_KIND
+from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import EVENTS
 from dra_operator.pacing import Clock, TokenBucket, timestamp

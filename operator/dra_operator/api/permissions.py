@@ -7,7 +7,7 @@ import msgspec
 from dra_kube.api import Api, Json
 from dra_kube.resources import Resource
 from dra_operator.api.leases import lease_name
-from dra_operator.kinds import (
+from dra_operator.api_resources import (
     BIND_REQUESTS,
     CLAIMS,
     INSTANCE_TYPES,

@@ -10,7 +10,7 @@ from typing import Any, Protocol
 
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.kinds import BY_KIND
+from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS
 from dra_operator.watch.cache import Cache, Novelty

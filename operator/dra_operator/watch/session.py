@@ -18,7 +18,7 @@ import orjson
 from aiohttp.connector import Connection
 
 from dra_kube.resources import Resource
-from dra_operator.kinds import BY_PATH
+from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
 from dra_operator.metrics import WATCH_EVENTS
 from dra_operator.watch.watches import Watch, Watches

@@ -10,7 +10,7 @@ from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.api.discovery import optional, unserved
-from dra_operator.kinds import EVERY_KIND, WatchedKinds
+from dra_operator.api_resources import EVERY_KIND, WatchedKinds
 from dra_operator.logs import log
 
 PERIOD_SECONDS = 60.0

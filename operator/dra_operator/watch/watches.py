@@ -8,7 +8,7 @@ which also puts right what per-object delivery can bring out of order: what a li
 from collections.abc import Callable, Iterable
 
 from dra_kube.resources import Kind, Resource
-from dra_operator.kinds import WATCHED
+from dra_operator.api_resources import WATCHED
 
 Listed = Callable[[Resource, frozenset[str]], None]
 Clock = Callable[[], float]

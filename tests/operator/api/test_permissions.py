@@ -6,7 +6,7 @@ from dra_kube.resources import Resource
 from dra_operating.api import ApiInMemory, Fault
 from dra_operator.api.discovery import optional, unserved
 from dra_operator.api.permissions import Permission, missing, needed
-from dra_operator.kinds import BETA_TAINT_RULES, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
+from dra_operator.api_resources import BETA_TAINT_RULES, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
 from dra_operator.settings import Settings
 
 

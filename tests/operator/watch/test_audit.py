@@ -12,7 +12,7 @@ from dra_operating.http import access_to, ignore_lists, serving
 from dra_operating.objects import at, raw
 from dra_operator.api.client import HttpApi
 from dra_operator.api.events import Recorder
-from dra_operator.kinds import PODS
+from dra_operator.api_resources import PODS
 from dra_operator.watch.audit import Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.intake import BadInput, Intake

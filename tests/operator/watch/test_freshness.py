@@ -4,7 +4,7 @@ import pytest
 
 from dra_kube.api import Json
 from dra_operating.requests import RequestsInMemory
-from dra_operator.kinds import NODES, PODS
+from dra_operator.api_resources import NODES, PODS
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import AT_ONCE, Freshness, on_node
 from dra_scheduling.model.pods import Node

@@ -11,7 +11,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import held_claim, raw
 from dra_operator.api.events import Recorder
-from dra_operator.kinds import CLAIMS, NODES, PODS, SLICES, TAINT_RULES
+from dra_operator.api_resources import CLAIMS, NODES, PODS, SLICES, TAINT_RULES
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.intake import LAST_APPLIED_ANNOTATION, BadInput, Intake
 from dra_operator.watch.watches import Watches

@@ -8,7 +8,7 @@ from aiohttp import web
 
 from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, no_tls, serving
-from dra_operator.kinds import PODS
+from dra_operator.api_resources import PODS
 from dra_operator.watch import session as session_module
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches

@@ -10,7 +10,7 @@ from http import HTTPStatus
 
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
-from dra_operator.kinds import BIND_REQUESTS, CLAIMS, PODS
+from dra_operator.api_resources import BIND_REQUESTS, CLAIMS, PODS
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from dra_operator.kinds import NODES
+from dra_operator.api_resources import NODES
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
 from dra_operator.roles.kwok.instances import LaunchableTypes
 from dra_operator.roles.kwok.node_index import NodeIndex

@@ -1,7 +1,7 @@
 """Machines for NodeClaims: launched, up as nodes, and gone again. Each look takes the next step that the API shows."""
 
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.kinds import INSTANCE_TYPES, PODS
+from dra_operator.api_resources import INSTANCE_TYPES, PODS
 from dra_operator.logs import log
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
 from dra_operator.roles.kwok.instances import FINALIZER, LaunchableTypes, is_decided

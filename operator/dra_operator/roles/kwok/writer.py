@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
-from dra_operator.kinds import NODE_CLAIMS, NODES, PODS, SLICES
+from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS, SLICES
 from dra_operator.pacing import micro_timestamp
 from dra_operator.roles.kwok.instances import FINALIZER
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id

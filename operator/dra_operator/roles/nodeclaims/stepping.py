@@ -10,7 +10,7 @@ from http import HTTPStatus
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.kinds import INSTANCE_TYPES, NODES, PODS, SLICES
+from dra_operator.api_resources import INSTANCE_TYPES, NODES, PODS, SLICES
 from dra_operator.logs import log
 from dra_operator.metrics import NODECLAIM_STEPS
 from dra_operator.pacing import Clock

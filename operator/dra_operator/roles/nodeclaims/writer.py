@@ -14,7 +14,7 @@ from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.kinds import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES, PODS
+from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES, PODS
 from dra_operator.pacing import Clock
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_scheduling.model.conditions import Condition

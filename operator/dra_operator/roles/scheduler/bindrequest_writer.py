@@ -9,7 +9,7 @@ import msgspec
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.kinds import BIND_REQUESTS
+from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.logs import Log, log
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache

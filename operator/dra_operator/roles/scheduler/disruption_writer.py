@@ -10,7 +10,7 @@ from typing import Any
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.kinds import NODE_CLAIMS, NODES, PODS
+from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache

@@ -8,7 +8,7 @@ import msgspec
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.kinds import NODE_CLAIMS, PODS
+from dra_operator.api_resources import NODE_CLAIMS, PODS
 from dra_operator.logs import Log, log
 from dra_operator.metrics import NODECLAIMS_WRITTEN
 from dra_operator.roles.scheduler.write_results import result_of

@@ -13,7 +13,7 @@ from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.kinds import PODS
+from dra_operator.api_resources import PODS
 from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.pacing import Clock, TokenBucket, timestamp

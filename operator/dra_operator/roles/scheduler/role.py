@@ -9,7 +9,7 @@ from dra_kube.errors import ApiError
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.events import BIND_FAILED, Recorder
 from dra_operator.api.leases import Leadership
-from dra_operator.kinds import NODE_CLAIMS
+from dra_operator.api_resources import NODE_CLAIMS
 from dra_operator.logs import log
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports

@@ -6,7 +6,7 @@ from pathlib import Path
 import yaml
 
 from dra_operator.api.permissions import needed
-from dra_operator.kinds import OPTIONAL, WATCHED
+from dra_operator.api_resources import OPTIONAL, WATCHED
 from dra_operator.roles.kwok.behaviour import READERS
 from dra_operator.settings import Settings
 

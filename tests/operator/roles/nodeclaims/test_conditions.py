@@ -15,7 +15,7 @@ from dra_operating.loop import running, settle
 from dra_operating.requests import RequestsInMemory
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
-from dra_operator.kinds import BY_KIND
+from dra_operator.api_resources import BY_KIND
 from dra_operator.pacing import timestamp
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings

@@ -5,7 +5,7 @@ import pytest
 from dra_builders.values import node
 from dra_kube.api import Json
 from dra_operating.requests import RequestsInMemory
-from dra_operator.kinds import INSTANCE_TYPES, NODES
+from dra_operator.api_resources import INSTANCE_TYPES, NODES
 from dra_operator.roles.nodeclaims.stepping import is_cache_current, is_irreversible
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness

@@ -13,7 +13,7 @@ from dra_operating.loop import running, settle
 from dra_operating.requests import RequestsInMemory
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
-from dra_operator.kinds import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS
+from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache

@@ -12,7 +12,7 @@ from dra_kube.errors import ConflictError, MissingError, UnclearError
 from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operator.api.events import EventMessage, EventType, Recorder
-from dra_operator.kinds import NODE_CLAIMS, NODES, PODS
+from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
 from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import seconds_of

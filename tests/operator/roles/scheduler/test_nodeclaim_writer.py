@@ -6,7 +6,7 @@ from dra_operating.api import Fault
 from dra_operating.objects import at
 from dra_operating.server import ServerInMemory
 from dra_operating.supply import cpu_pod, instance_type, node_pool
-from dra_operator.kinds import NODE_CLAIMS, PODS
+from dra_operator.api_resources import NODE_CLAIMS, PODS
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster

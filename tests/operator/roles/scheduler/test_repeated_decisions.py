@@ -2,7 +2,7 @@ import msgspec
 
 from dra_builders.values import pod
 from dra_operating.api import ApiInMemory
-from dra_operator.kinds import BIND_REQUESTS
+from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
