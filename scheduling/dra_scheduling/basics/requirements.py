@@ -168,7 +168,10 @@ class Requirements(msgspec.Struct, frozen=True, kw_only=True):
 
     def conflict(self, term: Iterable[Requirement]) -> Requirement | None:
         """Return the first requirement that no such node could meet in addition, or None."""
-        return next((wanted for wanted in term if not self.of(wanted.key).is_compatible(wanted)), None)
+        for wanted in term:
+            if not self.of(wanted.key).is_compatible(wanted):
+                return wanted
+        return None
 
     def narrowed(self, term: Iterable[Requirement]) -> "Requirements":
         """Return what is known of the nodes that meet these requirements too."""

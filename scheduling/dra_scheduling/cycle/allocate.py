@@ -244,7 +244,8 @@ def _nowhere(
         ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
         message = f"{ended}: {one_line(summary.folded, summary.nodes)}"
         return OutOfBudget(pod=pod, message=message, reasons=summary.folded, wake=wake, steps=steps)
-    if pod_class.extended:
+    # If even the largest special claim is within the limit, there is no need to go through the nodes.
+    if pod_class.extended and isinstance(pod_class.needs.on(frozenset(), cluster.classes), Refusal):
         offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers
         refusal = over_limit_everywhere(pod, offers, cluster.classes)
         if refusal is not None:

@@ -48,7 +48,7 @@ class MachineTable:
         self._bit_of = {machine.name: 1 << number for number, machine in enumerate(self.machines)}
         self._load = DaemonSetLoad(self.machines)
         self._by_offer: dict[frozenset[str], tuple[tuple[frozenset[str], int], ...]] = {}
-        self._offered: dict[Hashable, int] = {}
+        self._offered: dict[Hashable, tuple[int, list[float]]] = {}
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
 
         self.machine_class = tuple(_classes_of(self.machines))
@@ -137,10 +137,15 @@ class MachineTable:
 
     def offered(self, requirements: Requirements) -> int:
         """Return the machines that can be had under these requirements."""
+        return self._prices(requirements)[0]
+
+    def _prices(self, requirements: Requirements) -> tuple[int, list[float]]:
+        """Return the machines that can be had, and the lowest price of each machine, infinity for the others."""
         key = _key_of(requirements)
         found = self._offered.get(key)
         if found is None:
-            found = _bits(one.price_within(requirements) is not None for one in self.machines)
+            prices = [inf if (price := one.price_within(requirements)) is None else price for one in self.machines]
+            found = _bits(price < inf for price in prices), prices
             if len(self._offered) >= MAX_KEPT_ANSWERS:
                 self._offered.clear()
             self._offered[key] = found
@@ -148,8 +153,8 @@ class MachineTable:
 
     def cheapest(self, mask: int, requirements: Requirements) -> float:
         """Return the lowest price of a set of machines under these requirements, infinity where none can be had."""
-        prices = (machine.price_within(requirements) for machine in self.members(mask))
-        return min((price for price in prices if price is not None), default=inf)
+        _, prices = self._prices(requirements)
+        return min((prices[number] for number in members(mask)), default=inf)
 
     def is_settled(self, mask: int, known: Requirements, wanted: Requirements) -> bool:
         """Whether whatever can be had of these machines under `known` meets `wanted` anyway."""
@@ -166,9 +171,8 @@ class MachineTable:
 
     def by_price(self, mask: int, requirements: Requirements) -> tuple[Machine, ...]:
         """Return the machines of a set, the cheapest under these requirements first."""
-        priced = [(machine.price_within(requirements), machine) for machine in self.members(mask)]
-        found = sorted(((price, one.name, one) for price, one in priced if price is not None), key=lambda it: it[:2])
-        return tuple(machine for _, _, machine in found)
+        offered, prices = self._prices(requirements)
+        return tuple(self.machines[number] for number in sorted(members(mask & offered), key=prices.__getitem__))
 
     def by_offer(self, names: frozenset[str]) -> tuple[tuple[frozenset[str], int], ...]:
         """Return the sets of machines that offer the same of these resources, the largest first."""

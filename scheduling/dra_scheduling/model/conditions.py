@@ -25,7 +25,10 @@ class Condition(Value, frozen=True):
 
 def condition_of(conditions: Iterable[Condition], kind: str) -> Condition | None:
     """Return the condition of that type."""
-    return next((one for one in conditions if one.type == kind), None)
+    for one in conditions:
+        if one.type == kind:
+            return one
+    return None
 
 
 def with_condition(conditions: tuple[Condition, ...], new: Condition) -> tuple[Condition, ...]:

@@ -1,6 +1,7 @@
 """Machines that have failed lately and are not made for the time being."""
 
 from collections.abc import Collection, Iterable, Iterator
+from functools import cached_property
 
 import msgspec
 
@@ -74,22 +75,25 @@ class TypeBackoffs(msgspec.Struct, frozen=True):
 
 
 class BackoffIndex:
-    """Who rests at a moment, by what types and NodeClaims say. `now` is RFC 3339 text."""
-
-    __slots__ = ("_cluster", "_failed", "_now")
+    """The types in back-off at a moment, from their status and from NodeClaims. `now` is RFC 3339 text."""
 
     def __init__(self, cluster: Cluster, now: str) -> None:
         self._cluster = cluster
         self._now = seconds_of(now)
-        self._failed: dict[tuple[Failure, str], list[NodeClaim]] = {}
-        for claim in cluster.inventory.claims.values():
+
+    @cached_property
+    def _failed(self) -> dict[tuple[Failure, str], list[NodeClaim]]:
+        """The failed NodeClaims by instance type; not needed by a what-if whose pods all fit on existing nodes."""
+        found: dict[tuple[Failure, str], list[NodeClaim]] = {}
+        for claim in self._cluster.inventory.claims.values():
             for failure in REASONS:
                 if is_own(claim) and has_failed(claim, failure):
                     kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
-                    self._failed.setdefault((failure, kind), []).append(claim)
+                    found.setdefault((failure, kind), []).append(claim)
+        return found
 
     def of(self, table: MachineTable, failures: Collection[Failure] = tuple(REASONS)) -> TypeBackoffs:
-        """Return who of the table rests because of such failures."""
+        """Return the machines of the table that are backed off because of such failures."""
         backoffs: list[TypeBackoff] = []
         for number, machine in enumerate(table.machines):
             value = self._cluster.inventory.instance_type(machine.instance_type)
@@ -120,7 +124,7 @@ def _short_of_all(offerings: tuple[FailedOffering, ...], value: InstanceType) ->
 
 
 def refusal_of(backed_off: Iterable[TypeBackoff], who: str) -> Refusal:
-    """Return that machines cannot be had because they rest, and when the first of them can."""
+    """Return that machines cannot be had during their back-off, and when the first of them can."""
     backed_off = tuple(backed_off)
     reason = next(word for failure, word in REASONS.items() if any(one.failure is failure for one in backed_off))
     message = f"{who} have failed to {_deeds(backed_off)} lately{_end(backed_off)}"
