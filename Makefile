@@ -9,7 +9,7 @@ TOOLS := PYTHONPATH=$(CURDIR)/tests/support
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit lint fmt bench oracle answers run control-plane clean
+.PHONY: help sync lock demo test test-unit e2e node lint fmt bench oracle answers run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -46,6 +46,13 @@ test: control-plane ## run all tests
 
 test-unit: sync ## run the tests that need no API server, on all cores (2 minutes)
 	@$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS)
+
+# Two clusters at a time: the ten minutes of churn run beside the rest.
+e2e: node ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (root on Linux)
+	@$(BIN)/pytest tests/e2e -v -n 2 --dist worksteal --timeout 1800 $(PYTEST_ARGS)
+
+node: sync ## build the control plane, and kubelet, containerd, runc, drivers and kubectl for real nodes (once)
+	@$(TOOLS) $(PY) -m dra_node build
 
 lint: sync ## check format, rules, types and import contracts
 	$(BIN)/ruff format --check

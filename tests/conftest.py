@@ -17,7 +17,10 @@ pytest_plugins = (
     "dra_cluster.whole",
     "dra_cluster.stage",
     "dra_operating.fixtures",
+    "dra_node.fixtures",
 )
+# They need root and a node, and run only where their folder is named, as `make e2e` does.
+collect_ignore = ["e2e"]
 
 # On a slow machine everything is slow.
 UNTIMED = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])

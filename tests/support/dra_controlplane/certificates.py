@@ -47,7 +47,8 @@ class Authority:
     def server(self, stem: str) -> tuple[Path, Path]:
         """Certificate and key of a server on this machine."""
         names: list[x509.GeneralName] = [x509.DNSName(name) for name in ("localhost", "kubernetes.default.svc")]
-        names.append(x509.IPAddress(ipaddress.ip_address("127.0.0.1")))
+        # The second is the Service `kubernetes`, by which pods of a real node reach the API server.
+        names += [x509.IPAddress(ipaddress.ip_address(address)) for address in ("127.0.0.1", "10.0.0.1")]
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, stem)])
         return self._issue(stem, subject, ExtendedKeyUsageOID.SERVER_AUTH, names)
 

@@ -18,6 +18,31 @@ ADMISSION_OFF = "ServiceAccount,TaintNodesByCondition"
 
 
 @dataclass(frozen=True, kw_only=True)
+class Profile:
+    """Which controllers run, and how kube-apiserver authorizes and admits."""
+
+    controllers: str
+    apiserver_flags: tuple[str, ...]
+
+
+WITHOUT_KUBELETS = Profile(
+    controllers=CONTROLLERS,
+    apiserver_flags=("--authorization-mode=RBAC", f"--disable-admission-plugins={ADMISSION_OFF}"),
+)
+WITH_KUBELETS = Profile(
+    controllers=f"{CONTROLLERS},deployment-controller,replicaset-controller,disruption-controller,"
+    "root-ca-certificate-publisher-controller",
+    apiserver_flags=(
+        "--authorization-mode=Node,RBAC",
+        "--enable-admission-plugins=NodeRestriction",
+        "--disable-admission-plugins=TaintNodesByCondition",
+        # A node's address exists only in its own network namespace: the server must never dial it.
+        "--kubelet-preferred-address-types=ExternalDNS",
+    ),
+)
+
+
+@dataclass(frozen=True, kw_only=True)
 class Ports:
     """Where etcd and kube-apiserver listen, on 127.0.0.1."""
 
@@ -52,7 +77,7 @@ def etcd_command(programs: Programs, ports: Ports, folder: Path) -> list[str]:
 def apiserver_command(
     programs: Programs, ports: Ports, credentials: Credentials, gates: Sequence[str], extra: Sequence[str]
 ) -> list[str]:
-    """A kube-apiserver with RBAC, client certificates and service-account tokens."""
+    """A kube-apiserver with client certificates and service-account tokens."""
     return [
         str(programs.apiserver),
         f"--etcd-servers=http://127.0.0.1:{ports.etcd}",
@@ -65,20 +90,20 @@ def apiserver_command(
         "--service-account-issuer=https://localhost",
         f"--service-account-key-file={credentials.service_account_key}",
         f"--service-account-signing-key-file={credentials.service_account_key}",
-        "--authorization-mode=RBAC",
         "--allow-privileged",
-        f"--disable-admission-plugins={ADMISSION_OFF}",
         *gates,
         *extra,
     ]
 
 
-def controller_manager_command(programs: Programs, kubeconfig: Path, gates: Sequence[str]) -> list[str]:
-    """The controllers that claims, taints of devices, owners, namespaces and service accounts need, and no others."""
+def controller_manager_command(
+    programs: Programs, kubeconfig: Path, profile: Profile, gates: Sequence[str]
+) -> list[str]:
+    """The controllers of the profile, and no others."""
     return [
         str(programs.controller_manager),
         f"--kubeconfig={kubeconfig}",
-        f"--controllers={CONTROLLERS}",
+        f"--controllers={profile.controllers}",
         "--leader-elect=false",
         "--use-service-account-credentials=false",
         "--kube-api-qps=2000",

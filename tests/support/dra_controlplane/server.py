@@ -18,8 +18,10 @@ from dra_controlplane.build import find_programs
 from dra_controlplane.certificates import Authority
 from dra_controlplane.client import ApiClient, ApiError, path_of
 from dra_controlplane.commands import (
+    WITHOUT_KUBELETS,
     Credentials,
     Ports,
+    Profile,
     apiserver_command,
     controller_manager_command,
     etcd_command,
@@ -53,6 +55,7 @@ class ControlPlane:
         feature_gates: passed to every Kubernetes program.
         apiserver_flags: added to the command line of kube-apiserver.
         ending: ``BY_HAND`` lets the programs outlive this process; see :attr:`stop_command`.
+        profile: ``WITH_KUBELETS`` adds what real nodes and Deployments need.
     """
 
     def __init__(
@@ -61,14 +64,17 @@ class ControlPlane:
         feature_gates: Mapping[str, bool] | None = None,
         apiserver_flags: Sequence[str] = (),
         ending: Ending = Ending.WITH_OWNER,
+        profile: Profile = WITHOUT_KUBELETS,
     ) -> None:
         gates = ",".join(f"{name}={str(value).lower()}" for name, value in (feature_gates or {}).items())
         self._gates = (f"--feature-gates={gates}",) if gates else ()
-        self._apiserver_flags = tuple(apiserver_flags)
+        self._apiserver_flags = (*profile.apiserver_flags, *apiserver_flags)
+        self._profile = profile
         self._ending = ending
         self._programs = find_programs()
         self._owned = OwnedFolder()
         self.folder = self._owned.path
+        self.folder_lock = self._owned.lock
         self._authority = Authority(self.folder / "certificates")
         certificate, key = self._authority.server("kube-apiserver")
         self._credentials = Credentials(
@@ -155,7 +161,7 @@ class ControlPlane:
 
     def start_scheduler(self) -> Component:
         """The real kube-scheduler, for pods of ``default-scheduler``, with the rights it has in every cluster."""
-        config = self._kubeconfig_for_user("system:kube-scheduler")
+        config = self.kubeconfig_for_user("system:kube-scheduler")
         return self._run("kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates))
 
     def stop_apiserver(self) -> None:
@@ -191,9 +197,9 @@ class ControlPlane:
     def _start_once(self) -> None:
         self._ports = Ports(etcd=free_port(), apiserver=free_port())
         self._run("etcd", etcd_command(self._programs, self._ports, self.folder))
-        self._kubeconfig_for_user("admin", group="system:masters")
+        self.kubeconfig_for_user("admin", group="system:masters")
         self.start_apiserver()
-        command = controller_manager_command(self._programs, self.kubeconfig, self._gates)
+        command = controller_manager_command(self._programs, self.kubeconfig, self._profile, self._gates)
         self._run("kube-controller-manager", command)
         self._wait_for("kube-controller-manager", self._has_default_account, "the default service account")
 
@@ -212,7 +218,8 @@ class ControlPlane:
             component.kill()
         self._components.clear()
 
-    def _kubeconfig_for_user(self, user: str, group: str | None = None) -> Path:
+    def kubeconfig_for_user(self, user: str, group: str | None = None) -> Path:
+        """A kubeconfig with a new client certificate of a user."""
         certificate, key = self._authority.client(user, group)
         target = self.folder / f"{user.replace(':', '-')}.kubeconfig"
         return kubeconfig.write_for_certificate(target, url=self.url, ca=self.ca, certificate=certificate, key=key)

@@ -1,0 +1,1 @@
+"""Real nodes beside the control plane: kubelet, containerd, runc and DRA drivers. See docs/testing.md."""
