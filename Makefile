@@ -31,8 +31,8 @@ lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows (needs uv)
 	uv pip compile pyproject.toml --group dev --universal --python-version 3.11 --upgrade --quiet \
 		--generate-hashes --no-emit-index-url --no-emit-find-links --no-header --no-annotate -o requirements.lock
 
-demo: control-plane ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running)
-	@$(TOOLS) KEEP=$(KEEP) $(PY) -m dra_demo
+demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running; NODE=real runs the pods)
+	@$(TOOLS) KEEP=$(KEEP) NODE=$(NODE) $(PY) -m dra_demo
 
 # Built beforehand, because it may take longer than a test may. What needs no server runs on all cores; then the rest, file
 # by file, on SERVERS control planes: one more than there are cores, because such tests mostly wait. pytest ends with 5

@@ -1,6 +1,6 @@
 """`make demo`: a control plane, the operator with its own rights, every kind of pod, and a node made for one.
 
-`KEEP=1` leaves it running.
+`KEEP=1` leaves it running. `NODE=real` runs the pods of the first half on real nodes.
 """
 
 import os
@@ -26,6 +26,7 @@ from dra_controlplane.installation import (
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
+from dra_demo import real_nodes
 from dra_demo.newnode import NewNode
 from dra_demo.play import Play
 from dra_demo.program import COMMAND, Ending, Operator, ProgramError
@@ -55,9 +56,10 @@ def main() -> int:
         stream.reconfigure(errors="replace", line_buffering=True)  # type: ignore[union-attr]
     signal.signal(signal.SIGTERM, _interrupt)
     screen = Screen(Console())
+    run = real_nodes.run if os.environ.get("NODE") == "real" else _run
     try:
-        return _run(screen, keeps=os.environ.get("KEEP", "") not in {"", "0"})
-    except (ControlPlaneError, ProgramError) as error:
+        return run(screen, keeps=os.environ.get("KEEP", "") not in {"", "0"})
+    except (ControlPlaneError, ProgramError, TimeoutError) as error:
         screen.say(f"✗ {error}")
         return 1
     except KeyboardInterrupt:

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Self
 
 from dra_cluster.accounts import overdrafts
-from dra_cluster.mirror import CLAIMS, EVENTS, KINDS, PODS, Mirror
+from dra_cluster.mirror import CLAIMS, EVENTS, PODS, Mirror
 from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import devices_taken
 from dra_controlplane.client import Json, path_of
@@ -53,9 +53,10 @@ class RealCluster:
             self.plane = stack.enter_context(ControlPlane(feature_gates=self._gates, profile=WITH_KUBELETS))
             self.api = self.plane.client()
             self.nodes = {name: stack.enter_context(RealNode(self.plane, name, self._gates)) for name in self._names}
-            self.mirror = Mirror(self.api, (*KINDS, SLICES))
-            self.mirror.listen(SLICES, lambda _, published: self._published.append(published))
-            stack.enter_context(self.mirror)
+            self.mirror = stack.enter_context(Mirror(self.api))
+            self._slices = Mirror(self.api, (SLICES,))
+            self._slices.listen(SLICES, lambda _, published: self._published.append(published))
+            stack.enter_context(self._slices)
             self._stack = stack.pop_all()
         return self
 
@@ -98,7 +99,7 @@ class RealCluster:
     def published(self, driver: str) -> int:
         """How many devices `NODE/DRIVER` publishes."""
         node, _, name = driver.partition("/")
-        specs = (one["spec"] for one in self.mirror.items(SLICES))
+        specs = (one["spec"] for one in self._slices.items(SLICES))
         own = (spec for spec in specs if (spec.get("nodeName"), spec["driver"]) == (node, f"{name}.{DOMAIN}"))
         return sum(len(spec.get("devices", ())) for spec in own)
 
