@@ -1,5 +1,6 @@
 """A live cluster, read and never written: every object that a scheduling cycle sees."""
 
+import os
 from collections.abc import Iterator, Mapping, Sequence
 
 import yaml
@@ -23,7 +24,9 @@ class LiveCluster:
     def __init__(self, context: str | None) -> None:
         """Raises `UnusableInputError` where there is no such configuration."""
         try:
-            configuration = KubeConfig.from_env()
+            # By itself pykube prefers the service account of a pod to a cluster that the user has named.
+            is_named = context is not None or os.environ.get("KUBECONFIG")
+            configuration = KubeConfig.from_file() if is_named else KubeConfig.from_env()
             if context is not None:
                 configuration.set_current_context(context)
             self._client = HTTPClient(configuration)
@@ -33,7 +36,7 @@ class LiveCluster:
         except KeyError as error:
             raise _unusable("kubeconfig", f"expected access to a cluster: there is no entry {error}") from error
         except (AttributeError, TypeError, ValueError, yaml.YAMLError) as error:
-            # pykube takes the pod class of the file for granted.
+            # pykube takes the shape of the file for granted.
             raise _unusable("kubeconfig", f"expected the YAML of a kubeconfig: {error}") from error
         self.skipped: list[InputProblem] = []
 

@@ -91,6 +91,13 @@ def test_a_deployment_sets_what_can_be_set(deployment: Json) -> None:
     assert Settings.from_environment(given).roles
 
 
+@pytest.mark.parametrize("deployment", DEPLOYMENTS, ids=name_of)
+def test_a_deployment_has_no_local_storage_that_would_stop_a_drain(deployment: Json) -> None:
+    assert [
+        volume for volume in deployment["spec"]["template"]["spec"].get("volumes", ()) if "emptyDir" in volume
+    ] == []
+
+
 def test_each_role_has_one_deployment() -> None:
     roles = [
         entry["value"]

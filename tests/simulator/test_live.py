@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from pykube import KubeConfig
 
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
@@ -50,6 +51,13 @@ def test_a_dump_simulates_like_the_cluster_it_is_of(
         dumped = dra("dump", "-o", form)
     assert dumped.code == 0
     assert dra("simulate", "-", text=dumped.out).out == dra("simulate", str(case(name).path)).out
+
+
+def test_a_named_kubeconfig_comes_before_a_service_account(server: ListServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(KubeConfig, "from_service_account", lambda: KubeConfig.from_url("http://127.0.0.1:1"))
+
+    assert dra("dump").code == 0
+    assert server.asked
 
 
 def test_what_a_cycle_sees_is_what_is_read() -> None:

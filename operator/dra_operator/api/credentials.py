@@ -2,8 +2,10 @@
 
 import asyncio
 import logging
+import os
 import ssl
 from collections.abc import Callable, Mapping
+from dataclasses import replace
 
 import aiohttp
 import kopf
@@ -30,14 +32,15 @@ class NoAccessError(Exception):
 
 
 def read_credentials() -> kopf.ConnectionInfo:
-    """Return the pod's service account, else what the kubeconfig says, with its exec plug-ins.
+    """Return the first of: the file in KUBECONFIG, the pod's service account, the default kubeconfig.
 
-    Raises `NoAccessError`.
+    This is the order of controller-runtime. Exec plug-ins are run, except in a pod: there the official client, which
+    runs them, prefers the service account. Raises `NoAccessError`.
     """
     settings = kopf.OperatorSettings()
-    found = kopf.login_with_service_account(settings=settings)
+    found = None if os.environ.get("KUBECONFIG") else kopf.login_with_service_account(settings=settings)
     if found is not None:
-        return found
+        return replace(found, server=_in_cluster_server() or found.server)
     try:
         found = kopf.login_with_kubeconfig(settings=settings)
         if found is not None and not _has_secret(found):
@@ -133,6 +136,14 @@ class Access:
         if self._current is None:
             raise NoAccessError("the credentials were not read yet")
         return self._current
+
+
+def _in_cluster_server() -> str | None:
+    """The address that kubelet gives every pod. Kopf's name needs cluster DNS, whose pods may be waiting for a node."""
+    host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
+    if not host or not port:
+        return None
+    return f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
 
 
 def _has_secret(info: kopf.ConnectionInfo) -> bool:
