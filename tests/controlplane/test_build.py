@@ -57,7 +57,7 @@ def test_a_failed_build_shows_what_the_compiler_said(tmp_path: Path, monkeypatch
     )
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
 
-    with pytest.raises(ControlPlaneError, match=r"go build of etcd failed:\nno space left"):
+    with pytest.raises(ControlPlaneError, match=r"build of etcd \(1 of \d\) failed:\nno space left"):
         build_programs()
 
 

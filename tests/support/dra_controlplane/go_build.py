@@ -26,7 +26,7 @@ Say = Callable[[str], None]
 
 
 class BuildError(ControlPlaneError):
-    """The compiler failed; the message ends with its output."""
+    """A step of a build failed; the message ends with its output."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -99,24 +99,31 @@ def _build(program: GoProgram, title: str, say: Say) -> None:
     unfinished, log = (program.target.with_name(f".{name}.{suffix}") for suffix in ("unfinished", "log"))
     # Go would keep half a program whose header is up to date.
     unfinished.unlink(missing_ok=True)
-    command = [*guarded(), str(go), "build", "-mod=readonly", "-buildvcs=false", "-trimpath", "-o", str(unfinished)]
+    command = [str(go), "build", "-mod=readonly", "-buildvcs=false", "-trimpath", "-o", str(unfinished)]
     command += ["-tags", program.tags, "-ldflags", f"-s -w {program.link_flags}", program.package]
     environment = {**os.environ, **GO_ENVIRONMENT, **program.environment()}
+    run_build_step(title, command, cwd=program.module, environment=environment, log=log, say=say)
+    unfinished.replace(program.target)
+
+
+def run_build_step(
+    title: str, command: Sequence[str], *, cwd: Path, environment: Mapping[str, str], log: Path, say: Say
+) -> None:
+    """Runs a long command that does not outlive this process, with progress. Raises `BuildError`."""
     started = time.monotonic()
     say(f"{title} …")
     with log.open("w") as output:
         process = subprocess.Popen(
-            command, cwd=program.module, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
+            [*guarded(), *command], cwd=cwd, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
         )
         try:
-            code = _wait(process, lambda: say(f"{name}: {time.monotonic() - started:.0f} s so far"))
+            code = _wait(process, lambda: say(f"{title}: {time.monotonic() - started:.0f} s so far"))
         except BaseException:
-            process.terminate()
+            process.kill()
             process.wait()
             raise
     if code != 0:
-        raise BuildError(f"go build of {name} failed:\n{log.read_text()[-3000:]}")
-    unfinished.replace(program.target)
+        raise BuildError(f"build of {title} failed:\n{log.read_text()[-3000:]}")
     say(f"{title} built in {time.monotonic() - started:.0f} s")
 
 

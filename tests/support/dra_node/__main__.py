@@ -1,11 +1,14 @@
-"""`python -m dra_node build` checks the machine and builds what is missing; `ready` only checks both."""
+"""`python -m dra_node build` checks the machine and builds what is missing; `ready` only checks both.
+
+`ready` does not ask for the operator's image, which changes with the code and which only the in-cluster test needs.
+"""
 
 import argparse
 import sys
 
 from dra_controlplane.build import build_programs, chosen_module
 from dra_controlplane.errors import ControlPlaneError
-from dra_node import machine, programs
+from dra_node import image, machine, programs
 
 
 def main() -> int:
@@ -30,6 +33,7 @@ def _prepare(command: str) -> None:
     if command == "build":
         programs.build()
         build_programs()
+        image.build()
     elif missing := programs.missing():
         raise programs.UnsupportedMachineError(f"{', '.join(missing)} not built yet: run 'make node'")
 
