@@ -98,6 +98,13 @@ def test_a_deployment_has_no_local_storage_that_would_stop_a_drain(deployment: J
     ] == []
 
 
+def test_replicas_are_spread_revision_by_revision() -> None:
+    specs = (deployment["spec"]["template"]["spec"] for deployment in DEPLOYMENTS)
+    constraints = [one for spec in specs for one in spec.get("topologySpreadConstraints", ())]
+
+    assert {tuple(one.get("matchLabelKeys", ())) for one in constraints} == {("pod-template-hash",)}
+
+
 def test_each_role_has_one_deployment() -> None:
     roles = [
         entry["value"]
