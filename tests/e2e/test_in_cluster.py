@@ -53,7 +53,7 @@ def expect_working(cluster: RealCluster, steps: Steps, stream: PodStream) -> Non
 
 def test_the_deployments_keep_binding_pods_through_a_rolling_update_and_a_drain(clusters: Clusters) -> None:
     archive = image.build()
-    say(f"the image has {archive.stat().st_size >> 20} MiB")
+    say(f"the image has {archive.stat().st_size / 2**20:.0f} MiB")
     with new_cluster(clusters, "node-1", "node-2") as (cluster, steps):
         for node in cluster.nodes.values():
             node.import_image(archive)
