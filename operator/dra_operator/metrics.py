@@ -48,8 +48,8 @@ PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their las
 IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest has not been seen yet.")
 DEVICES = _gauge(
     "devices",
-    "Devices in use. allocated: in the status of claims; reserved: in the scheduler's ledger, where BindRequests and "
-    "decisions count, too.",
+    "Devices in use. allocated: in the status of claims; reserved: in the scheduler's ledger, where BindRequests, "
+    "decisions and force-deleted pods in cool-down count, too.",
     "state",
 )
 BINDS = _counter("binds", "BindRequests carried out, by result.", "result")

@@ -121,7 +121,13 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         int, _whole("Decide at most this many pods before new watch events are observed.", 1, 10_000)
     ] = 100
     cooldown_seconds: Annotated[
-        float, _seconds("Prefer other equivalent devices for this many seconds after a device is released.", 0, 3_600)
+        float,
+        _seconds(
+            "Hold the devices of a force-deleted pod for this many seconds. After any release, prefer other "
+            "equivalent devices for as long.",
+            0,
+            3_600,
+        ),
     ] = 30.0
     score_profile: Annotated[
         ScoreProfile,
@@ -152,6 +158,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     batch_max_seconds: Annotated[
         float, _seconds("Plan at the latest this many seconds after the first pod joined the batch.", 0, 600)
     ] = 10.0
+    republish_timeout_seconds: Annotated[
+        float,
+        _seconds("Plan no node in place of a Ready node that lost its ResourceSlices for this many seconds.", 0, 3_600),
+    ] = 180.0
     disruption: Annotated[
         bool,
         _meta("Remove nodes when empty, underutilized, drifted or expired, within disruption budgets."),

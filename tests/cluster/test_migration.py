@@ -1,4 +1,5 @@
 from dra_builders import manifests
+from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import NODES, SLICES, World
 from dra_controlplane.client import Json, path_of
@@ -11,7 +12,7 @@ def offer(world: World, node: str, amount: str | None) -> Json:
     return world.api.patch(path_of(NODES, node, subresource="status"), status)
 
 
-def test_a_node_moves_from_device_plugin_to_dra_and_back_pod_by_pod(world: World, scheduler: RunningOperator) -> None:
+def test_a_node_moves_from_device_plugin_to_dra_and_back(world: World, scheduler: RunningOperator) -> None:
     node = world.node("n1", resources={world.resource: "4"})
     gpu = world.gpu_class(extended=world.resource)
     for name in ("old-1", "old-2"):
@@ -24,15 +25,19 @@ def test_a_node_moves_from_device_plugin_to_dra_and_back_pod_by_pod(world: World
     world.pending("moving", gpu)
     offer(world, node, None)
     piece = world.publish(node, manifests.numbered(2))
+    world.pending("moving", "from the device plugin must end first")
+    assert [world.find_pod(name)["metadata"]["resourceVersion"] for name in ("old-1", "old-2")] == before
+    for name in ("old-1", "old-2"):
+        world.remove(PODS, name)
     assert world.bound("moving") == node
     assert len(world.special_claims("moving")) == 1
-    assert [world.find_pod(name)["metadata"]["resourceVersion"] for name in ("old-1", "old-2")] == before
 
     scheduler.wait_seen(world.api.delete(SLICES, piece), offer(world, node, "4"))
     world.pod("back", limits={world.resource: 1})
+    world.pending("back", "from DRA must end first")
+    world.remove(PODS, "moving")
     assert world.bound("back") == node
     assert world.special_claims("back") == ()
-    assert len(world.special_claims("moving")) == 1
 
 
 def test_a_device_plugin_wins_where_both_are(world: World) -> None:

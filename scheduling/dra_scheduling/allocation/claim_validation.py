@@ -102,12 +102,14 @@ def subject(claim: Called, request: str = "", class_name: str = "") -> str:
     return f"{text} (class {class_name})" if class_name else text
 
 
+def class_selector_texts(device_class: DeviceClass) -> tuple[SelectorText, ...]:
+    """Return the expressions of the class, with what messages call them."""
+    return tuple(_texts(device_class.spec.selectors, f"of class {device_class.metadata.name}"))
+
+
 def selector_texts(asked: Asked, device_class: DeviceClass) -> tuple[SelectorText, ...]:
     """Return the expressions of the class, then those of the request, with what messages call them."""
-    return (
-        *_texts(device_class.spec.selectors, f"of class {device_class.metadata.name}"),
-        *_texts(asked.selectors, "of the request"),
-    )
+    return (*class_selector_texts(device_class), *_texts(asked.selectors, "of the request"))
 
 
 def too_many_devices(claim: Called, wanted: int, alternative: str = "") -> Refusal:
@@ -225,7 +227,7 @@ def _hopeless(claim: Called, name: str, asked: Asked, given: GivenClaims) -> Ite
         message = f'{where}: there is no DeviceClass "{asked.device_class_name}"'
         yield Refusal(reason=CLASS_MISSING, message=message, wake=ClusterEvent.CLASSES)
         return
-    texts = tuple(_texts(device_class.spec.selectors, f"of class {device_class.metadata.name}"))
+    texts = class_selector_texts(device_class)
     yield from _of_selectors(where, texts, len(texts))
     if asked.mode == EXACT_COUNT and asked.wanted > MAX_DEVICES_PER_CLAIM:
         yield too_many_devices(claim, asked.wanted, name if isinstance(asked, DeviceSubRequest) else "")

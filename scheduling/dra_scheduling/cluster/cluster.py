@@ -278,10 +278,7 @@ class Cluster:
         return self._classes_changed(revision)
 
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
-        if reach.is_everywhere:
-            self.changes.everything_changed()
-        for node in sorted(reach.nodes):
-            self.changes.changed(node)
+        self.changes.reach_changed(reach)
         return ClusterEvent.SLICES if reach.is_everywhere or reach.nodes else ClusterEvent.NOTHING
 
     def _classes_changed(self, before: int) -> ClusterEvent:

@@ -1,6 +1,6 @@
 """What a pod asks of nodes, or why it can have none, whatever nodes there are."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
@@ -32,13 +32,12 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
     return found.refusal or found
 
 
-def may_be_helped(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> bool:
-    """Whether changes of these kinds, by node, could make one of the nodes take the pod, as they were last judged."""
+def nodes_that_may_help(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
+    """Yield the nodes that could take the pod after changes of these kinds, by node, as they were last judged."""
     resolved = usable_claims(cluster, pod)
     pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
-    if isinstance(pod_class, Refusal):
-        return False
-    return any(pod_class.ranking.may_be_changed(node, change) for node, change in changes.items())
+    if not isinstance(pod_class, Refusal):
+        yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
 
 
 def _sharing_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Refusal | None:

@@ -26,9 +26,10 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nominees_of, nominees_text
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
@@ -223,6 +224,11 @@ class Statement:
         """Let one source hold no devices: a remedy to be tried, whatever would have to happen for it."""
         self._claims.hold(source, Held(""))
 
+    def publish(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> None:
+        """Let a pool consist of these slices. A commit does not keep this."""
+        before = self._replace_pool(key, slices)
+        self._journal.note(lambda: self._replace_pool(key, before))
+
     def open(self, node_claim: NodeClaim) -> None:
         """Count a NodeClaim as decided, new or with more nominated pods."""
         name = node_claim.name
@@ -290,6 +296,14 @@ class Statement:
             self._changes.finish()
             self._journal.close()
             self._start = None
+
+    def _replace_pool(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> list[ResourceSlice]:
+        pools = self._parts.pools
+        pool = pools.find(key)
+        before = [] if pool is None else [one.content for one in pool.slices()]
+        for reach in (*(pools.remove(one.metadata.name) for one in before), *map(pools.apply, slices)):
+            self._changes.reach_changed(reach)
+        return before
 
     def _reopen(self, state: NodeState) -> None:
         # While it was closed nobody kept what its pods take, and that is as it was by now.

@@ -34,6 +34,7 @@ from dra_scheduling.disruption import (
 from dra_scheduling.disruption.execution import GIVEN_UP
 from dra_scheduling.disruption.replacement_pods import SuccessorsState
 from dra_scheduling.model.base import Value
+from dra_scheduling.provisioning.expected_devices import VanishedPool
 
 CARRY_SECONDS = 1.0
 """What was decided is looked after so often."""
@@ -139,10 +140,11 @@ class Disruptor:
             return None
         return min(self._decides_at, self._carries_at)
 
-    def steps(self, now: float, *, is_quiet: bool) -> tuple[Step, ...]:
+    def steps(self, now: float, awaited: Iterable[VanishedPool] = (), *, is_quiet: bool) -> tuple[Step, ...]:
         """Return what is to be written now; `written` has to be called when that is done.
 
         Nothing new is decided unless it is quiet: pods that wait come first.
+        Nodes that depend on an `awaited` pool are left alone.
         """
         self._searched_at = None
         when = self.next_time()
@@ -150,7 +152,7 @@ class Disruptor:
             return ()
         with self._reporter.timed(Phase.DISRUPT):
             try:
-                steps = self._steps(now, is_quiet=is_quiet)
+                steps = self._steps(now, awaited, is_quiet=is_quiet)
             except Exception as error:  # noqa: BLE001  whatever it is, scheduling goes on without it
                 self._reporter.failed(Phase.DISRUPT, error, ())
                 steps = ()
@@ -170,7 +172,7 @@ class Disruptor:
         if self._searched_at is not None:
             self._decides_at = self._searched_at + max(self._interval, LEAST_REST * seconds)
 
-    def _steps(self, now: float, *, is_quiet: bool) -> tuple[Step, ...]:
+    def _steps(self, now: float, awaited: Iterable[VanishedPool], *, is_quiet: bool) -> tuple[Step, ...]:
         is_carrying = is_under_way(self._cluster)
         self._carries_at = now + (CARRY_SECONDS if is_carrying else self._interval)
         is_due = now >= self._decides_at
@@ -179,7 +181,7 @@ class Disruptor:
             self._decides_at = now + (self._interval if is_quiet else CARRY_SECONDS)
         if not is_deciding and not is_carrying:
             return ()
-        view = DisruptionView(self._cluster)
+        view = DisruptionView(self._cluster, awaited)
         self._successors.look(view, now)
         # No deadline here: what was decided is not to be given up because a search took long.
         steps = next_steps(view, WhatIfOptions(now=_moment(now)))

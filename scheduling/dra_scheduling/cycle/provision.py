@@ -13,7 +13,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_refusals import may_be_helped
+from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.messages import combine, nominated_to_node, nominated_to_nodeclaim, plan_failed, plan_only
 from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker, TrackerState
@@ -32,7 +32,9 @@ from dra_scheduling.provisioning import (
     keeper_of,
     plan_in_steps,
 )
-from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, tainted_nodes
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
+from dra_scheduling.provisioning.provisioning_result import unplaced
 from dra_scheduling.state.assignments import Nominated, Outcome, Unschedulable
 from dra_scheduling.wire import KubernetesObject
 
@@ -230,13 +232,15 @@ class Provisioner:
             self._batch.drop_postponed(uid)
         return taken
 
-    def plan(self, refused: Sequence[Unschedulable], now: float) -> Generator[int, None, Decisions]:
+    def plan(
+        self, refused: Sequence[Unschedulable], expected: ExpectedDevices, now: float
+    ) -> Generator[int, None, Decisions]:
         """Yield the steps of planning for pods that no node takes; return what is to become of the pods.
 
         NodeClaims count as being written until `written` or `not_written` is called for each.
         """
         of_nodes = {one.pod.metadata.uid: one for one in refused}
-        results = yield from self._plans([one.pod for one in refused], now)
+        results = yield from self._plans([one.pod for one in refused], expected, now)
         claims: dict[str, NodeClaim] = {}
         for result in results:
             claims |= {claim.name: claim for claim in (*result.created, *result.extended)}
@@ -247,7 +251,9 @@ class Provisioner:
             if claim is not None and not self._settings.is_trial:
                 waiting[claim.name].append(nominated_to_nodeclaim(nomination.pod, claim))
             else:
-                conditions.append(self._condition(nomination, claim, of_nodes[nomination.pod.metadata.uid], now))
+                conditions.append(
+                    self._condition(nomination, claim, of_nodes[nomination.pod.metadata.uid], expected, now)
+                )
         refusals = (one for result in results for one in result.refused)
         conditions += [self._keep(of_nodes[one.pod.metadata.uid], one, now) for one in refusals]
         if not self._settings.is_trial:
@@ -291,11 +297,13 @@ class Provisioner:
         # What is out of date already is planned for when its time has come.
         current = [(uid, one.refused) for uid, one in self._refusals.items() if self._is_current(one)]
         for uid, refused in current:
-            if may_be_helped(self._cluster, refused.pod, changes):
+            if any(nodes_that_may_help(self._cluster, refused.pod, changes)):
                 del self._refusals[uid]
                 self._batch.gather(uid, refused, now)
 
-    def _plans(self, pods: Sequence[Pod], now: float) -> Generator[int, None, tuple[ProvisioningResult, ...]]:
+    def _plans(
+        self, pods: Sequence[Pod], expected: ExpectedDevices, now: float
+    ) -> Generator[int, None, tuple[ProvisioningResult, ...]]:
         if not pods:
             return ()
         options = PlanOptions(
@@ -303,6 +311,7 @@ class Provisioner:
             overdue=_moment(now - OVERDUE_SECONDS),
             gate_seconds=self._settings.gate_seconds,
             budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
+            expected=expected,
         )
         self._reporter.planning(pods, options.now)
         try:
@@ -312,8 +321,8 @@ class Provisioner:
             if len(pods) == 1:
                 return (ProvisioningResult(refused=(plan_failed(pods[0]),)),)
             half = len(pods) // 2
-            first = yield from self._plans(pods[:half], now)
-            second = yield from self._plans(pods[half:], now)
+            first = yield from self._plans(pods[:half], expected, now)
+            second = yield from self._plans(pods[half:], expected, now)
             return (*first, *second)
         self._reporter.planned(result)
         return (result,)
@@ -326,7 +335,12 @@ class Provisioner:
         return result
 
     def _condition(
-        self, nomination: Nomination, planned: NodeClaim | None, refused: Unschedulable, now: float
+        self,
+        nomination: Nomination,
+        planned: NodeClaim | None,
+        refused: Unschedulable,
+        expected: ExpectedDevices,
+        now: float,
     ) -> PodCondition:
         """Return what a pod is told for which nothing is to be written: its host is there, or planned as a trial."""
         if planned is not None:
@@ -337,6 +351,8 @@ class Provisioner:
         uid = nomination.pod.metadata.uid
         self._waiting_for_node[uid] = None
         self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
+        if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
+            return combine(refused, unplaced(nomination.pod, (waiting,)))
         return nominated_to_node(nomination.pod, nomination.node)
 
     def _keep(self, outcome: Unschedulable, refused: PlanRefused, now: float) -> Unschedulable:

@@ -27,6 +27,7 @@ from dra_scheduling.cycle.events import (
     WriteResult,
     changes_cluster,
 )
+from dra_scheduling.cycle.forced_deletions import ForcedDeletions
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
 from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.cycle.pending_pods import PendingPods
@@ -35,6 +36,7 @@ from dra_scheduling.cycle.reporter import SILENT, CycleReporter, Phase
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
+from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import Step
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -42,6 +44,7 @@ from dra_scheduling.fit.score_profiles import PROFILES
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -90,6 +93,8 @@ class Scheduler:
         for claim in known.node_claims:
             self.cluster.inventory.assume(claim)
         self._cooldown.restart(known.cooldown)
+        self._forced = ForcedDeletions(self.cluster, settings.cooldown_seconds, known.forced_deletions)
+        self._vanished = VanishedSlices(self.cluster, settings.republish_seconds, known.vanished_pools)
         self._pods = PendingPods(self.cluster, self._forget_plan, known.pending)
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
         self._provisioner = self._made_provisioner(known.provision)
@@ -106,7 +111,7 @@ class Scheduler:
         if self._plan is not None:
             self._late.append((event, now))
             return
-        self._cooldown.advance(now)
+        self._advance(now)
         if changes_cluster(event):
             # What the nodes have said holds no longer.
             self._refused.clear()
@@ -120,7 +125,7 @@ class Scheduler:
 
         What is decided counts in the cluster at once, so that the next decision sees it.
         """
-        self._cooldown.advance(now)
+        self._advance(now)
         self._has_looked = False
         if not self._is_leading and self._plan is None:
             return NO_DECISIONS
@@ -140,7 +145,7 @@ class Scheduler:
             return None
         if self._provisioner is not None and self._provisioner.has_doubtful:
             return AT_ONCE
-        parts = (self._pods.queue, self._provisioner, self._disruptor)
+        parts = (self._pods.queue, self._provisioner, self._disruptor, self._forced, self._vanished)
         times = (part.next_time() for part in parts if part is not None)
         return min((when for when in times if when is not None), default=None)
 
@@ -171,6 +176,8 @@ class Scheduler:
             provision=self._provisioner.state if self._provisioner is not None else None,
             disrupt=self._disruptor.state if self._disruptor is not None else None,
             cooldown=self._cooldown.state,
+            forced_deletions=self._forced.state,
+            vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),
             promises=self.cluster.placements.promised(),
             allocations=self.cluster.claims.assumed(),
@@ -193,6 +200,16 @@ class Scheduler:
         if interval is None:
             return None
         return Disruptor(self.cluster, interval, deadlines=self._deadlines, reporter=self._reporter, state=state)
+
+    def _advance(self, now: float) -> None:
+        self._cooldown.advance(now)
+        if self._plan is None and (self._forced.next_time() or self._vanished.next_time()):
+            self._retry(self._forced.advance(now) | self._vanished.advance(now), now)
+
+    def _retry(self, change: ClusterEvent, now: float) -> None:
+        if change:
+            self._refused.clear()
+            self._pods.queue.wake(change, now)
 
     def _take_in(self, event: Event, now: float) -> None:
         match event:
@@ -220,6 +237,8 @@ class Scheduler:
     def _changed(self, value: KubernetesObject, now: float) -> None:
         before = self._pods.replaced(value)
         known = self.cluster.claims.get(value.key) if isinstance(value, ResourceClaim) else None
+        if before or known:
+            self._retry(self._forced.replacing(before or known, value, now), now)
         wake = self.cluster.apply(value)
         if self._provisioner is not None and isinstance(value, Pod) and begins_to_terminate(before, value):
             self._provisioner.terminates(value)
@@ -229,6 +248,8 @@ class Scheduler:
     def _removed(self, value: KubernetesObject, now: float) -> None:
         if isinstance(value, Pod):
             self._pods.forget(value.metadata.uid)
+        self._retry(self._forced.replacing(value, None, now), now)
+        self._vanished.removing(value, now)
         wake = self.cluster.remove(type(value), key_of(value))
         self._pods.removed(value, now)
         self._wake(value, wake, now)
@@ -239,14 +260,14 @@ class Scheduler:
         if self._provisioner is not None:
             for name in self._provisioner.changed(value, change, now):
                 self._pods.queue.wake_nominated(name, now)
+        self._retry(self._vanished.changed(value), now)
         self._pods.queue.wake(change, now, *(each for each in (known, value) if isinstance(each, ResourceClaim)))
 
     def _let_in(self, now: float) -> None:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
         if self._is_promise_ended and self._plan is None:
             self._is_promise_ended = False
-            self._refused.clear()
-            self._pods.queue.wake(RELEASED, now)
+            self._retry(RELEASED, now)
         openings = self.cluster.changes.openings
         if openings != self._openings and self._plan is None:
             self._openings = openings
@@ -283,7 +304,9 @@ class Scheduler:
     def _decide_nodes(self, disruptor: Disruptor, now: float) -> tuple[Step, ...]:
         """Return what is to be written so that nodes go; nothing new while pods wait for a decision."""
         is_planning = self._provisioner is not None and bool(self._provisioner.depth)
-        return disruptor.steps(now, is_quiet=not self._pods.queue.depth.ready and not is_planning)
+        return disruptor.steps(
+            now, self._vanished.awaited, is_quiet=not self._pods.queue.depth.ready and not is_planning
+        )
 
     def _go_on(self, plan: Generator[int, None, Decisions], steps: int) -> Decisions:
         """Go on with a plan; once it is made, take in what has happened meanwhile."""
@@ -313,7 +336,9 @@ class Scheduler:
         kept = {one.pod.metadata.uid for one in left}
         others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
         with self._reporter.timed(Phase.PLAN):
-            plans = yield from provisioner.plan(left, now)
+            plans = yield from provisioner.plan(
+                left, ExpectedDevices(self._vanished.awaited, self._forced.sources), now
+            )
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
         of_nodes = decided(*others)
@@ -354,7 +379,7 @@ class Scheduler:
             if promise is not None and self.cluster.placements.promise_of(pod.metadata.uid) is None:
                 self._is_promise_ended = True
         self._reporter.allocated(outcome, steps)
-        return outcome, steps
+        return self._forced.explained(outcome), steps
 
     def _considered(self, outcomes: Sequence[Outcome], now: float) -> list[Assignment | PodCondition]:
         """Return what is decided about these pods; those that are to be planned for first are left out."""

@@ -3,6 +3,7 @@
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME
 from dra_scheduling.cycle.disrupt import DisruptState
+from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision import ProvisionState
@@ -11,6 +12,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.state.assignments import Assignment, Promise
 
 CYCLE_PODS = 100
@@ -21,12 +23,14 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
 
     At most `cycle_pods` are decided in one call. `profile` names what makes a node the best, one of `PROFILES`. Nodes
     are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
+    Both wait `republish_seconds` for the slices that a Ready node has lost.
     """
 
     scheduler_name: str = DEFAULT_SCHEDULER_NAME
     features: Features = DEFAULT_FEATURES
     node_class_groups: frozenset[str] | None = None
     cooldown_seconds: float = 0.0
+    republish_seconds: float = 0.0
     cycle_pods: int = CYCLE_PODS
     profile: str = PACK.name
     plan: PlanSettings | None = None
@@ -41,6 +45,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     provision: ProvisionState | None = None
     disrupt: DisruptState | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
+    forced_deletions: tuple[PodCooldown, ...] = ()
+    vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()

@@ -33,8 +33,8 @@ class TerminatingPods:
 
     def add(self, pod: Pod) -> None:
         """Take note that a pod on a node is being deleted from now on."""
-        node, has_devices = pod.spec.node_name, pod.spec.resource_claims or pod.status.extended_resource_claim_status
-        change = ClusterEvent.ROOM | (ClusterEvent.DEVICES if has_devices else ClusterEvent.NOTHING)
+        node = pod.spec.node_name
+        change = ClusterEvent.ROOM | (ClusterEvent.DEVICES if pod.has_claims else ClusterEvent.NOTHING)
         self._changes[node] = self._changes.get(node, ClusterEvent.NOTHING) | change
 
     def next_time(self) -> float | None:

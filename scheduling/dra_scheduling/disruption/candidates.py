@@ -173,6 +173,8 @@ def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -
             return f"pod {pod.key} is nominated to it"
     if still_replaced(view.cluster, claim):
         return "it replaces a node that is not gone yet"
+    if view.awaits_slices(node.name):
+        return "ResourceSlices are expected to be published again"
     return view.held_by_others(node.name)
 
 

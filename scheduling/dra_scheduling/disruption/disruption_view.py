@@ -3,7 +3,7 @@
 The cluster must not change while this is in use, except by a statement that is undone.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
@@ -15,6 +15,7 @@ from dra_scheduling.disruption.prices import Prices
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import is_drained_from
+from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_changes import PendingChanges, replanned
 from dra_scheduling.state.claim_book import claim_source
@@ -24,11 +25,26 @@ from dra_scheduling.template_devices import Replanning
 class DisruptionView:
     """Who is on each node, who uses each claim, and what is about to change anyway."""
 
-    __slots__ = ("_claims", "_held", "_ready", "cluster", "limits", "prices", "situation")
+    __slots__ = (
+        "_awaited_drivers",
+        "_awaited_nodes",
+        "_claims",
+        "_held",
+        "_ready",
+        "cluster",
+        "limits",
+        "prices",
+        "situation",
+    )
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, awaited: Iterable[VanishedPool] = ()) -> None:
         self.cluster = cluster
         self.situation = PendingChanges.of(cluster)
+        # A node that is being drained loses its slices for good.
+        drained = {one.status.node_name for one in cluster.inventory.claims.values() if one.metadata.is_deleting}
+        pools = [one for one in awaited if one.node not in drained]
+        self._awaited_nodes = {one.node for one in pools}
+        self._awaited_drivers = {one.key.driver for one in pools}
         self.limits = Limits(cluster)
         self.prices = Prices(cluster.inventory)
         self._held = held_nodes(cluster)
@@ -46,6 +62,15 @@ class DisruptionView:
     def held_by_others(self, node: str) -> str:
         """Return in words what devices of the node are in use elsewhere than on it, empty if none are."""
         return self._held.get(node, "")
+
+    def awaits_slices(self, node: str) -> bool:
+        """Whether the node cannot be judged now: it has lost slices, or a node that its pods might move to has."""
+        if not self._awaited_nodes:
+            return False
+        claims = (claim for pod in self.moving_from(node) for claim in self._claims.get(pod.metadata.uid, ()))
+        allocations = (claim.status.allocation for claim in claims if claim.status.allocation is not None)
+        drivers = (result.driver for allocation in allocations for result in allocation.devices.results)
+        return node in self._awaited_nodes or not self._awaited_drivers.isdisjoint(drivers)
 
     def moving_from(self, node: str) -> tuple[Pod, ...]:
         """Return the pods that need another node once this one goes."""

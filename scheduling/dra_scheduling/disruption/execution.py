@@ -98,7 +98,7 @@ def _carried_on(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, 
         yield Close(node=node.name, uid=node.metadata.uid)
     elif node is None:
         yield _remove(claim, record)
-    elif _are_ready(view, record) and not is_being_bound_to(view, node.name):
+    elif _are_ready(view, record) and not is_being_bound_to(view, node.name) and not _awaits_slices(view, record):
         problem = _objection(view, claim, node, record, options)
         if problem:
             yield from _given_up(view, claim, record, problem, now)
@@ -175,6 +175,10 @@ def _are_ready(view: DisruptionView, record: DecisionRecord) -> bool:
         if initialized is None or not initialized.is_true or state is None or state.node.is_being_set_up:
             return False
     return True
+
+
+def _awaits_slices(view: DisruptionView, record: DecisionRecord) -> bool:
+    return any(view.awaits_slices(_staying_node(view, name)) for name in record.node_claims)
 
 
 def _is_useful(view: DisruptionView, claim: NodeClaim) -> bool:

@@ -65,6 +65,19 @@ class ResourceHost(ABC):
     def place(self) -> Host:
         """The labels, taints and ports of the host."""
 
+    @property
+    @abstractmethod
+    def migrating(self) -> tuple[str, ...]:
+        """The extended resources that its pods have from a device plugin while DRA serves them now, or the reverse."""
+
+    @abstractmethod
+    def offers(self, name: str) -> bool:
+        """Return whether a machine offers the resource itself, whether the pod requests it or not."""
+
+    @abstractmethod
+    def drivers(self) -> frozenset[str]:
+        """Return the DRA drivers that have published slices for the node; none if it does not exist yet."""
+
     @abstractmethod
     def require_room(self, requests: Resources) -> bool:
         """Keep the machines that have room for the requests; return whether there are any."""

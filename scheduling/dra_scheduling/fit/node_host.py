@@ -75,6 +75,19 @@ class NodeHost(ResourceHost):
         """The node."""
         return self.state
 
+    @property
+    def migrating(self) -> tuple[str, ...]:
+        """The resources that are changing between device plugin and DRA."""
+        return self.state.migrating
+
+    def offers(self, name: str) -> bool:
+        """Return whether the host offers the resource itself."""
+        return name in self.offered
+
+    def drivers(self) -> frozenset[str]:
+        """Return the drivers that have published slices for the node."""
+        return self._pools.drivers_on(self.state.place)
+
     def require_room(self, requests: Resources) -> bool:
         """Return whether the node has room for the requests."""
         return requests.has_room_in(self.state.free)

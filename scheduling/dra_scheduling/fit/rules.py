@@ -9,6 +9,7 @@ from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
 from dra_scheduling.fit.host import Host, ResourceHost
@@ -46,6 +47,7 @@ RULES: tuple[Rule[Any], ...] = (
     NodePorts(),
     ExtendedResources(),
     NodeResourcesFit(),
+    DevicePluginMigration(),
     DynamicResources(),
     NodeAllocatableResources(),
 )

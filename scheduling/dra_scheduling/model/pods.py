@@ -178,6 +178,22 @@ class NodeAllocatableResourceClaimStatus(Value, frozen=True):
     overhead: tuple[NodeAllocatableOverheadResources, ...] = ()
 
 
+class ContainerStateRunning(Value, frozen=True):
+    """Present while a container runs."""
+
+
+class ContainerState(Value, frozen=True):
+    """The state of a container; only whether it runs is read."""
+
+    running: ContainerStateRunning | None = None
+
+
+class ContainerStatus(Value, frozen=True):
+    """What kubelet last reported of a container."""
+
+    state: ContainerState = ContainerState()
+
+
 class PodStatus(Value, frozen=True):
     """A pod's state."""
 
@@ -187,6 +203,8 @@ class PodStatus(Value, frozen=True):
     resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
     extended_resource_claim_status: PodExtendedResourceClaimStatus | None = None
     node_allocatable_resource_claim_statuses: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
+    init_container_statuses: tuple[ContainerStatus, ...] = ()
+    container_statuses: tuple[ContainerStatus, ...] = ()
 
 
 class Pod(Value, frozen=True):
@@ -205,6 +223,17 @@ class Pod(Value, frozen=True):
     def is_finished(self) -> bool:
         """Whether its containers have ended for good: it holds nothing any more."""
         return self.status.phase in {"Succeeded", "Failed"}
+
+    @property
+    def has_running_containers(self) -> bool:
+        """Whether kubelet last reported a container as running, and the pod has not finished."""
+        statuses = (*self.status.init_container_statuses, *self.status.container_statuses)
+        return not self.is_finished and any(one.state.running is not None for one in statuses)
+
+    @property
+    def has_claims(self) -> bool:
+        """Whether it uses ResourceClaims, the special claim included."""
+        return bool(self.spec.resource_claims or self.status.extended_resource_claim_status)
 
     @property
     def rank(self) -> Rank:

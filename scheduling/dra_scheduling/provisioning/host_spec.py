@@ -29,7 +29,7 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
 
     `min_values` are how many values of a label have to remain possible. `node` is set where a node exists.
     `backoffs` are machines that pods cannot rely on for the time being, `used_up` says of which offerings all machines
-    are in use. `is_cordoned` tells a node that takes no pods.
+    are in use. `is_cordoned` tells a node that takes no pods. `migrating` is that of `ResourceHost`.
     """
 
     name: str
@@ -42,6 +42,7 @@ class HostSpec(msgspec.Struct, frozen=True, kw_only=True):
     backoffs: TypeBackoffs = TypeBackoffs()
     used_up: tuple[str, ...] = ()
     is_cordoned: bool = False
+    migrating: tuple[str, ...] = ()
 
     @property
     def is_guarded(self) -> bool:

@@ -23,7 +23,7 @@ from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.node_state import NodeState, migrating_resources
 from dra_scheduling.template_devices import DeviceHostType, Published, TemplateAllocator
 
 
@@ -187,11 +187,11 @@ def there(state: NodeState, going: frozenset[str] | None = None) -> PlannedNode:
     """Return a node that exists as it will be without the pods that go: all that are being deleted, or only these."""
     used: dict[str, int] = {}
     ports: list[HostPort] = []
-    for uid, charge in state.charges.items():
-        if not (charge.is_going if going is None else uid in going):
-            ports += charge.ports
-            for name, amount in charge.amounts.items():
-                used[name] = used.get(name, 0) + amount
+    staying = [one for uid, one in state.charges.items() if not (one.is_going if going is None else uid in going)]
+    for charge in staying:
+        ports += charge.ports
+        for name, amount in charge.amounts.items():
+            used[name] = used.get(name, 0) + amount
     machine = machine_of_node(state.node, state.allocatable, DeviceHostType(name=""))
     spec = HostSpec(
         name=state.node.name,
@@ -200,6 +200,7 @@ def there(state: NodeState, going: frozenset[str] | None = None) -> PlannedNode:
         taints=state.node.spec.taints,
         node=state.place,
         is_cordoned=state.node.spec.unschedulable,
+        migrating=migrating_resources(staying, state.offered) if state.migrating else (),
     )
     offered = {name: amount for name, amount in used.items() if name in state.allocatable}
     host = PlannedNode(spec, Requirements.of_labels(state.node.metadata.labels), 1, offered)

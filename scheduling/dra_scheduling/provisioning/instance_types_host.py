@@ -60,6 +60,20 @@ class InstanceTypesHost(ResourceHost):
         """The node as it will be under the current requirements."""
         return self._node.under(self.requirements)
 
+    @property
+    def migrating(self) -> tuple[str, ...]:
+        """The resources that are changing between device plugin and DRA."""
+        return self._node.spec.migrating
+
+    def offers(self, name: str) -> bool:
+        """Return whether the host offers the resource itself."""
+        return any(offered and types & self.types for offered, types in self._table.by_offer(frozenset((name,))))
+
+    def drivers(self) -> frozenset[str]:
+        """Return the drivers that have published slices for the node."""
+        node = self._node.spec.node
+        return frozenset() if node is None else self._context.pools.drivers_on(node)
+
     def label_refusals(self, variant: Variant) -> list[Refusal]:
         """Narrow the requirements by the variant; return the refusals that do not depend on the instance type."""
         spec, asked = self._node.spec, self._asked

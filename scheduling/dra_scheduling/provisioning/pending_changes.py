@@ -30,8 +30,11 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     in_flight: tuple[NodeClaim, ...] = ()
 
     @classmethod
-    def of(cls, cluster: Cluster, overdue: str = "") -> "PendingChanges":
-        """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay."""
+    def of(cls, cluster: Cluster, overdue: str = "", recovering: frozenset[str] = frozenset()) -> "PendingChanges":
+        """Return how things stand. Pods that should have been gone before `overdue` (RFC 3339) stay.
+
+        `recovering` nodes are about to get devices back, and are asked like those that pods leave.
+        """
         flying = in_flight(cluster)
         leaving = [pod for pod in cluster.placements.pods.values() if _is_going(pod, overdue)]
         closed = frozenset(_leaving_nodes(cluster))
@@ -41,7 +44,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
         ready = (name for name, state in nodes.items() if not state.node.is_being_set_up)
         return cls(
             going=going,
-            emptying=frozenset(pod.spec.node_name for pod in leaving),
+            emptying=recovering.union(pod.spec.node_name for pod in leaving),
             closed=closed,
             ready=frozenset(ready) if is_settling else None,
             replanning=replanned(cluster, going, cluster.claims.values() if going else ()),

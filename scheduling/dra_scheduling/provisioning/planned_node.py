@@ -15,6 +15,7 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
@@ -59,6 +60,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     journal: Journal
     allocator: TemplateAllocator
     classes: ClassIndex
+    pools: PoolIndex
     daemons: Daemons
     placed: PodIndexes
     of_node: OfNode | None = None
@@ -73,6 +75,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             journal=cluster.journal,
             allocator=allocator,
             classes=cluster.classes,
+            pools=cluster.pools,
             daemons=Daemons(cluster, allocator, budget, of_node),
             placed=cluster.placements.indexes,
             of_node=of_node,

@@ -20,6 +20,7 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host, known_refusal, unsuited
 from dra_scheduling.provisioning.evaluate_new_host import evaluate_new_host
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
@@ -63,12 +64,14 @@ class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     Pods that should have been gone before `overdue`, such text, too, are not counted on to make room. A node made for a
     pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most.
+    `expected` devices count as free.
     """
 
     now: str = ""
     overdue: str = ""
     gate_seconds: float = 900.0
     budget: SearchBudget = SearchBudget()
+    expected: ExpectedDevices = ExpectedDevices()
 
 
 DEFAULT_OPTIONS = PlanOptions()
@@ -79,7 +82,8 @@ def plan(cluster: Cluster, pods: Iterable[Pod], options: PlanOptions = DEFAULT_O
 
     Pods that a NodeClaim was made for already keep it for as long as it can serve them.
     """
-    with cluster.statement():
+    with cluster.statement() as statement:
+        options.expected.assume(statement)
         return Planner(cluster, options).run(pods)
 
 
@@ -90,7 +94,8 @@ def plan_in_steps(
 
     The cluster must not change meanwhile.
     """
-    with cluster.statement():
+    with cluster.statement() as statement:
+        options.expected.assume(statement)
         return (yield from Planner(cluster, options).run_in_steps(pods))
 
 
@@ -117,7 +122,7 @@ class Planner:
     ) -> None:
         self._cluster = cluster
         self._options = options
-        self._situation = situation if situation is not None else PendingChanges.of(cluster, options.overdue)
+        self._situation = situation or PendingChanges.of(cluster, options.overdue, options.expected.nodes)
         self._hosts = Hosts(cluster, options.budget, options.now, self._situation)
         self._limits = limits if limits is not None else Limits(cluster)
         self._reserved = ReservedCapacity(cluster)

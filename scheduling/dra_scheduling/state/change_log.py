@@ -12,6 +12,7 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.devices.indexed_slice import Reach
 
 KEPT_ENTRIES = 50_000
 
@@ -81,6 +82,13 @@ class ChangeLog:
         if len(self._entries) >= KEPT_ENTRIES and self._start is None:
             self.everything_changed()
         self._entries.append(node)
+
+    def reach_changed(self, reach: Reach) -> None:
+        """Note that something changed on each of these nodes."""
+        if reach.is_everywhere:
+            self.everything_changed()
+        for node in sorted(reach.nodes):
+            self.changed(node)
 
     def everything_changed(self) -> None:
         """Note that any node may have changed."""

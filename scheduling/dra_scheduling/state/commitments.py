@@ -17,7 +17,7 @@ from dra_scheduling.model.bindrequests import (
     ResourceClaimAllocation,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, claim_key
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_key
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook, Intent
@@ -286,12 +286,18 @@ class Commitments:
         node = pod.spec.node_name
         intents: tuple[Intent, ...] = ()
         of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
+        # A decision knows better than the status, which may be left over from an earlier attempt.
+        status = pod.status.extended_resource_claim_status
+        mappings = () if status is None else status.request_mappings
+        if requests:
+            mappings = _mappings(requests[0].spec.extended_resource_claim_allocation)
         if plan is not None and plan.promise is not None:
             if not node and not requests:
                 return _nominated(pod, plan.assignment)
         elif plan is not None:
             of_claims = of_claims or plan.assignment.of_node
             node = node or plan.assignment.node
+            mappings = _mappings(plan.assignment.extended)
             intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
             requests = [request for request in requests if request.key != key]
         for request in requests:
@@ -300,7 +306,7 @@ class Commitments:
             of_claims = of_claims or spec.node_allocatable_resource_claim_statuses
             said = _intents(pod, spec.resource_claim_allocations, spec.extended_resource_claim_allocation)
             intents += tuple(_told_apart(intent, request) for intent in said) if intents else said
-        return Commitment(pod.metadata.uid, node, charge_of(pod, of_claims), intents) if node else None
+        return Commitment(pod.metadata.uid, node, charge_of(pod, of_claims, mappings), intents) if node else None
 
     def living(self, pod: Pod) -> list[BindRequest]:
         """Return the BindRequests that may be carried out for the pod; ours, which has the pod's name, comes first.
@@ -314,7 +320,13 @@ class Commitments:
 
 def _nominated(pod: Pod, assignment: Assignment) -> Commitment:
     intents = tuple(one._replace(is_promised=True) for one in _intents(pod, assignment.claims, assignment.extended))
-    return Commitment(pod.metadata.uid, assignment.node, charge_of(pod, assignment.of_node), intents, is_nominated=True)
+    # What serves its extended resources is decided when it is placed.
+    charge = msgspec.structs.replace(charge_of(pod, assignment.of_node), from_plugin=())
+    return Commitment(pod.metadata.uid, assignment.node, charge, intents, is_nominated=True)
+
+
+def _mappings(extended: ExtendedResourceClaimAllocation | None) -> tuple[ContainerExtendedResourceRequest, ...]:
+    return () if extended is None else extended.container_mappings
 
 
 def _room(commitment: Commitment) -> tuple[str, str, PodCharge]:

@@ -1,6 +1,6 @@
 """One node as scheduling sees it: what it offers, what pods on it and plans for it have taken."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 
 import msgspec
@@ -9,9 +9,9 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.devices.indexed_slice import NodePlace
-from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
-from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, Pod
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Node, NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 
@@ -22,12 +22,15 @@ class PodCharge(msgspec.Struct, frozen=True):
     """What one pod takes from a node: amounts in base units (cpu in milli) and host ports.
 
     `is_daemon` tells pods of DaemonSets, which every node like this one has, `is_going` those that are being deleted.
+    `from_plugin` and `from_dra` name its extended resources by what served them when it was placed.
     """
 
     amounts: dict[str, int]
     ports: tuple[HostPort, ...]
     is_daemon: bool = False
     is_going: bool = False
+    from_plugin: tuple[str, ...] = ()
+    from_dra: tuple[str, ...] = ()
 
 
 class NodeOffer(msgspec.Struct, frozen=True, eq=False):
@@ -44,18 +47,35 @@ class NodeSignature:
     __slots__ = ()
 
 
-def charge_of(pod: Pod, of_claims: Iterable[NodeAllocatableResourceClaimStatus] = ()) -> PodCharge:
+def charge_of(
+    pod: Pod,
+    of_claims: Iterable[NodeAllocatableResourceClaimStatus] = (),
+    mappings: Sequence[ContainerExtendedResourceRequest] = (),
+) -> PodCharge:
     """Return what the pod takes from the node it is on, whatever serves its extended resources.
 
-    `of_claims` is what its devices take of the node.
+    `of_claims` is what its devices take of the node, `mappings` are those of its special claim.
     """
     owner = pod.metadata.controller
+    amounts = dict(pod_requests(pod, of_claims).items())
+    from_plugin = tuple(filter(is_explicit_name, amounts))
+    from_dra = tuple(sorted({one.resource_name for one in mappings})) if mappings else ()
     return PodCharge(
-        dict(pod_requests(pod, of_claims).items()),
+        amounts,
         host_ports(pod),
         is_daemon=owner is not None and owner.kind == DAEMON_SET,
         is_going=pod.metadata.is_deleting,
+        from_plugin=tuple(name for name in from_plugin if name not in from_dra) if from_dra else from_plugin,
+        from_dra=from_dra,
     )
+
+
+def migrating_resources(charges: Iterable[PodCharge], offered: frozenset[str]) -> tuple[str, ...]:
+    """Return, sorted, the resources that pods have from a plugin that is gone, or from DRA where one has come."""
+    names: set[str] = set()
+    for charge in charges:
+        names.update(set(charge.from_plugin) - offered, offered.intersection(charge.from_dra))
+    return tuple(sorted(names))
 
 
 class NodeState:
@@ -71,6 +91,7 @@ class NodeState:
         "charges",
         "free",
         "is_guarded",
+        "migrating",
         "node",
         "offered",
         "offers_devices",
@@ -93,6 +114,7 @@ class NodeState:
         self.free = dict(self.allocatable)
         for charge in self.charges.values():
             self._subtract(charge.amounts)
+        self.migrating = migrating_resources(self.charges.values(), self.offered)
 
     def is_changed_by(self, node: Node) -> bool:
         """Whether the new state differs in anything that scheduling reads; heartbeats do not."""
@@ -107,6 +129,8 @@ class NodeState:
     def take(self, charge: PodCharge) -> None:
         """Let a pod that was added to `charges` take its room."""
         self._subtract(charge.amounts)
+        if not (self.offered.issuperset(charge.from_plugin) and self.offered.isdisjoint(charge.from_dra)):
+            self.migrating = migrating_resources(self.charges.values(), self.offered)
 
     def give_back(self, charge: PodCharge) -> None:
         """Give back the room of a pod that was taken out of `charges`."""
@@ -115,12 +139,19 @@ class NodeState:
         for name, amount in charge.amounts.items():
             if name in free:
                 free[name] += amount
+        if self.migrating:
+            self.migrating = migrating_resources(self.charges.values(), self.offered)
 
     @property
     def signature(self) -> NodeSignature:
-        """What the node offers and has left, as one object for all nodes of which the same is true."""
+        """What the node offers and has left, as one object for all nodes of which the same is true.
+
+        A node with `migrating` resources is equivalent to no other.
+        """
         if self._signature is None:
-            self._signature = _signature_of(self._offer, tuple(self.free.values()))
+            self._signature = (
+                NodeSignature() if self.migrating else _signature_of(self._offer, tuple(self.free.values()))
+            )
         return self._signature
 
     @property

@@ -228,7 +228,9 @@ def endings(cluster: Cluster) -> tuple[ObjectChanged | ObjectRemoved, ...]:
     """
     leaving = tuple(pod for pod in cluster.placements.pods.values() if pod.metadata.is_deleting)
     uids = frozenset(pod.metadata.uid for pod in leaving)
-    return (*map(ObjectRemoved, leaving), *(_end_of(claim, uids) for claim in _concerned(cluster, uids)))
+    # With running containers they would count as force-deleted.
+    stopped = (replace(pod, status=replace(pod.status, phase="Succeeded")) for pod in leaving)
+    return (*map(ObjectRemoved, stopped), *(_end_of(claim, uids) for claim in _concerned(cluster, uids)))
 
 
 def _end_of(claim: ResourceClaim, uids: frozenset[str]) -> ObjectChanged | ObjectRemoved:

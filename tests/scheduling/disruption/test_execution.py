@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from dra_cases import fleet as fleets
 from dra_cases.fleet import DRIVER, NOW, Fleet
+from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import (
     AbandonDecision,
     Close,
@@ -28,6 +29,7 @@ from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT
 from dra_scheduling.provisioning import plan
 
@@ -260,3 +262,40 @@ def test_a_taint_that_nobody_needs_any_more_is_taken_off() -> None:
     fleet.node("a", taints=[{"key": "karpenter.sh/disrupted", "effect": "NoSchedule"}])
 
     assert Api(fleet).steps() == (Reopen(node="a", uid="uid-a"),)
+
+
+def without_slices(fleet: Fleet, node: str) -> DisruptionView:
+    """The view after the node's kubelet has deleted its slices."""
+    vanished = VanishedSlices(fleet.cluster, 180.0)
+    (pool,) = fleet.cluster.pools.on_node(fleet.cluster.nodes[node].place)
+    for one in pool.slice_views:
+        vanished.removing(one.indexed_slice.content, 0.0)
+        fleet.cluster.remove(ResourceSlice, ObjectKey("", one.indexed_slice.name))
+    return DisruptionView(fleet.cluster, vanished.awaited)
+
+
+def test_a_node_that_lost_its_slices_stays_and_so_does_one_whose_pods_could_move_there() -> None:
+    fleet = oversized().fleet
+    fleet.node("restarted")
+    assert next_decision(without_slices(fleet, "restarted"), WhatIfOptions(now=NOW)) is None
+
+
+def test_nodes_without_such_devices_go_while_slices_are_awaited() -> None:
+    fleet = Fleet()
+    fleet.node("restarted")
+    fleet.node("plain", "cpu-8")
+
+    decision = next_decision(without_slices(fleet, "restarted"), WhatIfOptions(now=NOW))
+
+    assert decision is not None
+    assert decision.claims == (fleet.claim_of("plain"),)
+
+
+def test_a_decision_is_neither_finished_nor_given_up_while_its_replacement_has_lost_its_slices() -> None:
+    api = oversized()
+    api.take(api.begin())
+    api.settle()
+    bring_up(api)
+    (replacement,) = api.fleet.cluster.nodes.keys() - {"a"}
+
+    assert next_steps(without_slices(api.fleet, replacement), WhatIfOptions(now=NOW)) == ()

@@ -64,6 +64,12 @@ def _release(cluster: Cluster, statement: Statement, number: int) -> None:
         statement.release(source)
 
 
+def _publish(cluster: Cluster, statement: Statement, number: int) -> None:
+    keys = {pool.key for state in cluster.nodes.values() for pool in cluster.pools.on_node(state.place)}
+    for pool in filter(None, map(cluster.pools.find, one_of(sorted(keys), number // 2))):
+        statement.publish(pool.key, [one.content for one in pool.slices()][number % 2 :])
+
+
 def _open(cluster: Cluster, statement: Statement, number: int) -> None:
     for name in one_of(sorted(cluster.inventory.claims), number):
         known = cluster.inventory.claims[name]
@@ -105,6 +111,7 @@ OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "nominate": _nominate,
     "allocate": _allocate,
     "release": _release,
+    "publish": _publish,
     "open": _open,
     "close": _close,
     "evaluate": _evaluate,

@@ -4,6 +4,7 @@ import re
 import signal
 import time
 import uuid
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from pathlib import Path
@@ -179,6 +180,10 @@ class Steps:
                 found = {int: len(report.devices), list: report.devices, dict: report.environment}[type(wanted)]
                 assert contains(found, wanted), f"{report.title} sees {found}, not {wanted}"
 
+    def step_running(self, pods: Mapping[str, int]) -> None:
+        """Expect the numbers of all running pods with devices, by `NODE/device-plugin` and `NODE/dra`."""
+        self._expect(lambda: sorted(Counter(self._running()).items()), sorted(pods.items()))
+
     def step_pending(self, pods: Mapping[str, str]) -> None:
         """Expect pods to be unbound: name to a part of the message of `PodScheduled`."""
         for name, text in _expanded(pods):
@@ -222,6 +227,13 @@ class Steps:
         pod = self.pod(name)
         assert pod["status"]["phase"] != "Failed", pod["status"]
         return self._cluster.reports_of(pod).get(container)
+
+    def _running(self) -> Iterator[str]:
+        for pod in self._mirror.items(PODS, self.namespace):
+            if pod["status"]["phase"] == "Running":
+                reports = (one for one in self._cluster.reports_of(pod).values() if one.devices)
+                sources = {"device-plugin" if one.from_plugin else "dra" for one in reports}
+                yield from (f"{pod['spec']['nodeName']}/{source}" for source in sources)
 
     def _is_pending(self, name: str, text: str) -> bool:
         pod = self.pod(name)

@@ -9,11 +9,13 @@ from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder,
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.record import header_line, read_header
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.wire import KubernetesObject
 
 POOL_LABEL = {"karpenter.sh/nodepool": "general"}
 
@@ -27,10 +29,23 @@ class World(ToldCore):
         most_pods: int = 2_000,
         is_trial: bool = False,
         deadlines: SearchDeadlines = NO_DEADLINES,
+        cooldown_seconds: float = 0.0,
+        republish_seconds: float = 0.0,
     ) -> None:
         self.reporter = CountingReporter()
-        settings = SchedulerSettings(cycle_pods=1_000, plan=PlanSettings(most_pods=most_pods, is_trial=is_trial))
+        settings = SchedulerSettings(
+            cycle_pods=1_000,
+            plan=PlanSettings(most_pods=most_pods, is_trial=is_trial),
+            cooldown_seconds=cooldown_seconds,
+            republish_seconds=republish_seconds,
+        )
         super().__init__(Scheduler(settings, deadlines=deadlines, reporter=self.reporter), now=1_767_225_600.0)
+        self.cluster = self.scheduler.cluster
+
+    def restore(self, *objects: KubernetesObject) -> None:
+        """Go on with another loop, made from these objects and the snapshot that a recording would begin with."""
+        header = read_header(header_line(self.scheduler.settings, self.scheduler.state))
+        self.scheduler = Scheduler(header.settings, reporter=self.reporter, objects=objects, state=header.state)
         self.cluster = self.scheduler.cluster
 
     def decide(self) -> Decisions:

@@ -2,7 +2,7 @@
 
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.roles.kwok.behaviour import RUNS_FOR, Behaviour, Pauses, seconds_in
-from dra_operator.roles.kwok.objects import running_status, succeeded_status
+from dra_operator.roles.kwok.objects import running_status, stopped_status, succeeded_status
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_scheduling.model.pods import Node, Pod
 
@@ -28,6 +28,9 @@ class Kubelet:
         if "heartbeat" in behaviour.never:
             return 0.0
         if pod.metadata.is_deleting:
+            if pod.has_claims and pod.has_running_containers:
+                # Without this report it would look like a forced deletion, and its devices would stay taken.
+                await self._writer.show_pod(pod, stopped_status(pod))
             await self._writer.end_pod(pod)
             return 0.0
         if pod.is_finished:

@@ -135,6 +135,15 @@ def running_status(pod: Pod, node: Node) -> Json:
     }
 
 
+def stopped_status(pod: Pod) -> Json:
+    """Return the status of a pod whose containers were stopped for its deletion."""
+    ended = _ended(timestamp())
+    return {
+        "initContainerStatuses": [_container(one.name, ended) for one in pod.spec.init_containers],
+        "containerStatuses": [_container(one.name, ended) for one in pod.spec.containers],
+    }
+
+
 def succeeded_status(pod: Pod) -> Json:
     """Return the status of a pod whose containers have done their work."""
     now = timestamp()

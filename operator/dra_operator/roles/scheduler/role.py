@@ -242,6 +242,7 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
         features=settings.feature_gates,
         node_class_groups=groups,
         cooldown_seconds=settings.cooldown_seconds,
+        republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         profile=settings.score_profile.value,
         plan=plans if settings.nodeclaims in {NodeClaimsMode.OWN, NodeClaimsMode.PLAN} else None,

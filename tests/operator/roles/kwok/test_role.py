@@ -301,6 +301,19 @@ async def test_a_pod_that_is_deleted_goes_even_if_that_fails_once(error: ApiErro
         await machines.until(lambda: not machines.get(POD))
 
 
+async def test_containers_with_devices_are_reported_as_stopped_before_their_pod_goes() -> None:
+    machines = Machines()
+    machines.instance_type()
+    machines.claim()
+    machines.pod()
+    machines.server.patch(POD, {"spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "gpu"}]}})
+    machines.server.patch(POD, {"metadata": {"finalizers": ["example.com/keep"]}})
+    async with machines.role():
+        await machines.until(lambda: machines.get(POD).get("status", {}).get("phase") == "Running")
+        machines.server.patch(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        await machines.until(lambda: "running" not in machines.get(POD)["status"]["containerStatuses"][0]["state"])
+
+
 async def test_a_changed_type_reaches_the_slices_that_are_there() -> None:
     machines = Machines()
     machines.instance_type(count=130)

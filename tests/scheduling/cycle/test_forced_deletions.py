@@ -1,0 +1,105 @@
+"""The device of a pod that vanished while it was running is not given out before the cool-down ends."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.values import GPU_DRIVER, allocated, claim, devices, driver_class, node, pod, request, resource_slice
+from dra_operating.planning import World, names, said
+from dra_operating.supply import instance_type, node_pool
+from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
+from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.pods import Pod, PodStatus
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.wire import read_as
+from dra_simulator.launch.simulated_cluster import endings
+
+SECONDS = 45.0
+RUNS = [{"state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]
+
+
+def old(**status: object) -> Pod:
+    return replace(pod("old", claims={"gpu": "held"}, node_name="n1"), status=read_as(PodStatus, status))
+
+
+RUNNING = old(phase="Running", containerStatuses=RUNS)
+INITIALIZING = old(initContainerStatuses=RUNS)
+STOPPED = old(phase="Running", containerStatuses=[{"state": {"terminated": {"exitCode": 0}}}])
+FREE = claim("held", request())
+HELD = allocated(FREE, DeviceID(GPU_DRIVER, "n1", "gpu-0"), consumers=[RUNNING])
+OTHERS = (
+    driver_class(),
+    node("n1"),
+    resource_slice("gpus", devices(1), node="n1"),
+    claim("wanted", request()),
+    pod("new", claims={"gpu": "wanted"}),
+)
+FORCED: dict[str, tuple[Event, ...]] = {
+    "pod first": (ObjectRemoved(RUNNING), ObjectChanged(FREE)),
+    "claim first": (ObjectChanged(FREE), ObjectRemoved(RUNNING)),
+    "claim deleted": (ObjectRemoved(HELD), ObjectRemoved(RUNNING)),
+    "claim replaced": (ObjectRemoved(RUNNING), ObjectChanged(replace(FREE, metadata=replace(FREE.metadata, uid="2")))),
+    "pod replaced": (ObjectChanged(replace(old(), metadata=replace(RUNNING.metadata, uid="2"))), ObjectChanged(FREE)),
+    "init container": (ObjectChanged(INITIALIZING), ObjectRemoved(INITIALIZING), ObjectChanged(FREE)),
+}
+ORDINARY: dict[str, tuple[Event, ...]] = {
+    "pod first": (ObjectChanged(STOPPED), ObjectRemoved(STOPPED), ObjectChanged(FREE)),
+    "claim first": (ObjectChanged(FREE), ObjectChanged(STOPPED)),
+    "finished": (ObjectChanged(FREE), ObjectChanged(old(phase="Failed", containerStatuses=RUNS))),
+    "no kubelet": (ObjectChanged(old(phase="Running")), ObjectRemoved(old(phase="Running")), ObjectChanged(FREE)),
+}
+
+
+def after(events: tuple[Event, ...], seconds: float = SECONDS) -> World:
+    """A world in which the new pod did not get the only device before the last of the events."""
+    world = World(cooldown_seconds=seconds)
+    world.add(RUNNING, HELD, *OTHERS)
+    for event in events:
+        assert not world.decide().assignments
+        world.scheduler.observe(event, world.now)
+    return world
+
+
+@pytest.mark.parametrize("case", FORCED)
+def test_after_a_forced_deletion_the_next_pod_waits_and_is_told_why(case: str) -> None:
+    world = after(FORCED[case])
+
+    assert "in cool-down until 2026-01-01T00:00:45Z: pod default/old was deleted while" in said(world.decide())
+    assert world.pause() == SECONDS
+    world.now += SECONDS
+    assert names(world.decide(), Assignment) == ["new"]
+
+
+@pytest.mark.parametrize("case", ORDINARY)
+def test_the_device_of_a_pod_that_has_stopped_is_free_at_once(case: str) -> None:
+    assert names(after(ORDINARY[case]).decide(), Assignment) == ["new"]
+
+
+def test_a_cooldown_of_zero_holds_nothing() -> None:
+    assert names(after(FORCED["pod first"], seconds=0).decide(), Assignment) == ["new"]
+
+
+def test_a_node_is_planned_only_for_pods_beyond_the_devices_in_cooldown() -> None:
+    world = after(FORCED["pod first"])
+    world.add(node_pool(), instance_type(gpus=1))
+    assert "no new node: node n1 will fit after the cool-down" in said(world.rest())
+
+    world.add(claim("more", request()), pod("second", claims={"gpu": "more"}))
+    decisions = world.rest()
+
+    assert (len(decisions.node_claims), decisions.assignments) == (1, ())
+
+
+def test_a_snapshot_keeps_the_cooldown() -> None:
+    world = after(FORCED["pod first"])
+
+    world.restore(FREE, *OTHERS)
+
+    assert "cool-down" in said(world.decide())
+    assert world.pause() == SECONDS
+
+
+def test_the_simulator_ends_terminating_pods_in_the_ordinary_way() -> None:
+    terminating = replace(RUNNING, metadata=replace(RUNNING.metadata, deletion_timestamp="2026-01-01T00:00:30Z"))
+    events = endings(after((ObjectChanged(terminating),)).cluster)
+
+    assert names(after(events).decide(), Assignment) == ["new"]
