@@ -50,7 +50,7 @@ def machine_state() -> dict[str, object]:
 
 def descendants(pid: int) -> dict[int, str]:
     """The command lines of all processes below one."""
-    found = {}
+    found: dict[int, str] = {}
     for children in Path(f"/proc/{pid}/task").glob("*/children"):
         with suppress(OSError):
             for child in map(int, children.read_text().split()):

@@ -113,7 +113,8 @@ def outcome_with(scheduler: str, cluster: RealCluster) -> Json:
         ],
     }
     steps.step_pods({"pod": spec})
-    steps.step_sees({"pod": {"burn-in": 4, "sidecar": 1, "warm-up": 2, "main": 3, "evaluator": 1}})
+    # With either scheduler, warm-up reuses the whole request of main, and sees one GPU more than it asked for.
+    steps.step_sees({"pod": {"burn-in": 4, "sidecar": 1, "warm-up": 3, "main": 3, "evaluator": 1}})
     pod = steps.pod("pod")
     claim = cluster.api.get(CLAIMS, named_special_claim(pod), namespace=steps.namespace)
     steps.finish()

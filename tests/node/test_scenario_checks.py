@@ -19,6 +19,7 @@ def allocations(**claims: str) -> Allocations:
     pods.append(manifests.pod("plugin", limits={"example.com/gpu": 1}))
     for pod in pods:
         pod["metadata"]["uid"], pod["status"] = pod["metadata"]["name"], {}
+        pod["spec"]["nodeName"] = "n"
     gpu = manifests.allocation("n", manifests.result("r", driver="gpu.example.com", pool_name="n", device_name="gpu-0"))
     allocated = (
         {"metadata": {"name": claim, "uid": claim}, "status": {"allocation": gpu, "reservedFor": [{"uid": name}]}}

@@ -85,7 +85,11 @@ class Allocations:
     """Which claims every pod had, from all states that pods and claims of a namespace were in, oldest first."""
 
     def __init__(self, pods: Iterable[Json], claims: Iterable[Json]) -> None:
-        self._pods = {pod["metadata"]["uid"]: pod for pod in pods}
+        # A pod counts as it was bound: after its end the claim controller may make a new claim and name that one.
+        self._pods: dict[str, Json] = {}
+        for pod in pods:
+            if pod["spec"].get("nodeName"):
+                self._pods.setdefault(pod["metadata"]["uid"], pod)
         self._claims: dict[str, dict[str, Json]] = {}
         for claim in claims:
             for consumer in claim["status"].get("reservedFor", ()):
@@ -113,8 +117,13 @@ class Allocations:
         wanted = sum(int(amount) for name, amount in resources.get("limits", {}).items() if "/" in name)
         special = self._claims.get(report.pod_uid, {}).get(self._special(report).get("resourceClaimName", ""))
         seen = len(report.from_plugin) + sum(uid == special["metadata"]["uid"] for uid, _ in report.claimed if special)
-        if seen != wanted:
+        if seen < wanted or (seen > wanted and not self._reuses_requests(report)):
             yield f"{report.title} sees {seen} of its {wanted} extended resources"
+
+    def _reuses_requests(self, report: ContainerReport) -> bool:
+        """An init container that is no sidecar gets whole requests of later containers, so maybe more (KEP-5004)."""
+        init = self._pods[report.pod_uid]["spec"].get("initContainers", ())
+        return any(one["name"] == report.container and "restartPolicy" not in one for one in init)
 
     def _exclusive(self, report: ContainerReport) -> dict[str, str]:
         """For each device that is not a share, the claim or container that alone may have it."""
