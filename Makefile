@@ -12,7 +12,7 @@ SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 .PHONY: help sync lock demo test test-unit e2e node lint fmt bench oracle answers run control-plane clean
 
 help: ## list what can be made
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 sync: $(SYNCED) ## install .venv from the lock file
 

@@ -53,11 +53,11 @@ def test_every_reason_why_a_pod_waits_is_described() -> None:
 
 
 def test_every_make_target_that_a_document_names_exists() -> None:
-    known = set(re.findall(r"^([a-z-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
+    known = set(re.findall(r"^([a-z0-9-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE))
     named = {
         target
         for name in DOCUMENTS
-        for target in re.findall(r"(?:^|`)make ([a-z-]+)", (ROOT / name).read_text(), re.MULTILINE)
+        for target in re.findall(r"(?:^|`)make ([a-z0-9-]+)", (ROOT / name).read_text(), re.MULTILINE)
     }
 
     assert named - known == set()
