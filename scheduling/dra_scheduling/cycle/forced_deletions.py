@@ -118,7 +118,23 @@ class ForcedDeletions:
                 known = self._started(pod, now)
             if known is not None:
                 wake |= self._hold(replace(known, allocations={**known.allocations, holder_of(before): allocation}))
+        if self._pods and (after is None or after.status.allocation != allocation):
+            self._detach_shares(holder_of(before), allocation)
         return wake
+
+    def _detach_shares(self, holder: Holder, allocation: AllocationResult) -> None:
+        """Give the shares of an allocation that has ended a holder of their own.
+
+        The claim's next allocation may have the same share ids, and the ledger would count the two as one.
+        """
+        if not held_by(holder, allocation).shares:
+            return
+        users = [one for one in self._pods.values() if holder in one.allocations]
+        for one in users:
+            allocations = dict(one.allocations)
+            allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)
+            self._hold(replace(one, allocations=allocations))
+            self._cluster.claims.hold(one.source(holder), Held(""))
 
     def _started(self, pod: Pod, now: float) -> PodCooldown:
         return PodCooldown(uid=pod.metadata.uid, pod=pod.key, node=pod.spec.node_name, until=now + self._seconds)

@@ -3,14 +3,27 @@
 import pytest
 from msgspec.structs import replace
 
-from dra_builders.values import GPU_DRIVER, allocated, claim, devices, driver_class, node, pod, request, resource_slice
+from dra_builders.values import (
+    GPU_DRIVER,
+    allocated,
+    claim,
+    devices,
+    driver_class,
+    node,
+    pod,
+    request,
+    reserved_for,
+    resource_slice,
+)
+from dra_cases import fleet
 from dra_operating.planning import World, names, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import read_as
+from dra_scheduling.wire import read, read_as
 from dra_simulator.launch.simulated_cluster import endings
 
 SECONDS = 45.0
@@ -103,3 +116,46 @@ def test_the_simulator_ends_terminating_pods_in_the_ordinary_way() -> None:
     events = endings(after((ObjectChanged(terminating),)).cluster)
 
     assert names(after(events).decide(), Assignment) == ["new"]
+
+
+def share(name: str) -> ResourceClaim:
+    return replace(read_as(ResourceClaim, fleet.share_of(name, ["1"], users=[])), status=ResourceClaimStatus())
+
+
+def run_and_force(world: World, *called: str) -> None:
+    """Let pods run with the claim `held` and vanish one by one; the claim still names the last one."""
+    world.add(*(pod(name, claims={"nic": "held"}) for name in called))
+    placed = world.rest().assignments
+    running = [replace(one.pod, spec=replace(one.pod.spec, node_name="n1"), status=RUNNING.status) for one in placed]
+    world.add(*running)
+    for number, one in enumerate(running):
+        users = tuple(map(reserved_for, running[number:]))
+        status = ResourceClaimStatus(allocation=placed[0].claims[0].allocation, reserved_for=users)
+        world.add(replace(share("held"), status=status))
+        world.remove(one)
+
+
+@pytest.mark.parametrize("rounds", [["a"], ["ab"], ["a", "b"], ["ab", "cd"]], ids=" then ".join)
+def test_each_allocation_of_a_claim_keeps_one_share_of_its_own_in_cooldown(rounds: list[str]) -> None:
+    world = World(cooldown_seconds=SECONDS)
+    world.add(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("4")), share("held"))
+    for called in rounds:
+        run_and_force(world, *called)
+        world.add(share("held"))
+
+    for name in ("held", "x", "y", "z"):
+        world.add(share(name), pod(name, claims={"nic": name}))
+
+    assert len(world.rest().assignments) == 4 - len(rounds)
+    world.now += SECONDS
+    assert len(world.rest().assignments) == len(rounds)
+
+
+def test_the_share_of_a_claim_that_stays_allocated_counts_once() -> None:
+    world = World(cooldown_seconds=SECONDS)
+    world.add(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("2")), share("held"))
+    run_and_force(world, "a", "b")
+
+    world.add(share("x"), pod("x", claims={"nic": "x"}))
+
+    assert names(world.rest(), Assignment) == ["x"]
