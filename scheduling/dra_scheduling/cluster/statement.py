@@ -226,7 +226,10 @@ class Statement:
 
     def publish(self, key: PoolKey, slices: Iterable[ResourceSlice]) -> None:
         """Let a pool consist of these slices. A commit does not keep this."""
-        before = self._replace_pool(key, slices)
+        # Slices are known by name, and one of another pool may have such a name by now. No real name has a space.
+        suffix = f" {key.driver}/{key.pool}"
+        renamed = (replace(one, metadata=replace(one.metadata, name=one.metadata.name + suffix)) for one in slices)
+        before = self._replace_pool(key, renamed)
         self._journal.note(lambda: self._replace_pool(key, before))
 
     def open(self, node_claim: NodeClaim) -> None:

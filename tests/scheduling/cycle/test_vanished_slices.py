@@ -104,3 +104,13 @@ def test_a_slice_of_an_old_generation_is_not_expected_back() -> None:
     world.remove(published("old")[0])
 
     assert world.scheduler.state.vanished_pools == ()
+
+
+def test_a_plan_does_not_lose_a_slice_that_came_back_in_another_pool() -> None:
+    world = restarted()
+    world.add(resource_slice("old-0", devices(1), pool="renamed", node="n1"))
+    world.rest()
+
+    world.add(pod("small", container(limits={GPU: "1"})))
+
+    assert names(world.rest(), Assignment) == ["small"]
