@@ -286,10 +286,10 @@ class Commitments:
         node = pod.spec.node_name
         intents: tuple[Intent, ...] = ()
         of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
-        # A decision knows better than the status, which may be left over from an earlier attempt.
+        # A decision for the pod's node knows better than the status, which may be left over from an earlier attempt.
         status = pod.status.extended_resource_claim_status
         mappings = () if status is None else status.request_mappings
-        if requests:
+        if requests and node in {"", requests[0].spec.selected_node}:
             mappings = _mappings(requests[0].spec.extended_resource_claim_allocation)
         if plan is not None and plan.promise is not None:
             if not node and not requests:
@@ -297,7 +297,7 @@ class Commitments:
         elif plan is not None:
             of_claims = of_claims or plan.assignment.of_node
             node = node or plan.assignment.node
-            mappings = _mappings(plan.assignment.extended)
+            mappings = _mappings(plan.assignment.extended) if node == plan.assignment.node else mappings
             intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
             requests = [request for request in requests if request.key != key]
         for request in requests:

@@ -20,6 +20,7 @@ from dra_builders.values import (
 )
 from dra_operating.planning import World, said
 from dra_operating.supply import instance_type, node_pool
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.pods import (
     ContainerExtendedResourceRequest,
     Node,
@@ -116,3 +117,21 @@ def test_a_plan_counts_on_the_node_if_all_pods_of_the_plugin_are_terminating(
     world.add(node_pool(), instance_type(gpus=1), offering(0), terminating, *staying, gpu_pod("new"))
 
     assert len(world.rest().node_claims) == node_claims
+
+
+def test_a_pod_that_asks_for_zero_devices_has_none_from_a_plugin(world: World) -> None:
+    world.add(node("n1"), pod("none", container(limits={GPU: "0"}), node_name="n1"), gpu_pod("new"))
+
+    assert placed(world) == ["n1"]
+
+
+@pytest.mark.parametrize("decision", ["assumed", "written"])
+def test_a_decision_for_another_node_does_not_hide_a_pod_of_the_plugin(world: World, decision: str) -> None:
+    world.add(node("n2"), resource_slice("more", devices(1), node="n2"), gpu_pod("old"))
+    (assignment,) = world.rest().assignments
+    if decision == "written":
+        world.add(bind_request(assignment))
+
+    world.add(offering(4), gpu_pod("old", "n1"), offering(0), gpu_pod("new"))
+
+    assert placed(world) == []
