@@ -94,6 +94,7 @@ class Scheduler:
             self.cluster.inventory.assume(claim)
         self._cooldown.restart(known.cooldown)
         self._forced = ForcedDeletions(self.cluster, settings.cooldown_seconds, known.forced_deletions)
+        self.cluster.ledger.restore_charges(known.charges)
         self._vanished = VanishedSlices(self.cluster, settings.republish_seconds, known.vanished_pools)
         self._pods = PendingPods(self.cluster, self._forget_plan, known.pending)
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
@@ -176,6 +177,7 @@ class Scheduler:
             provision=self._provisioner.state if self._provisioner is not None else None,
             disrupt=self._disruptor.state if self._disruptor is not None else None,
             cooldown=self._cooldown.state,
+            charges=self.cluster.ledger.charges,
             forced_deletions=self._forced.state,
             vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),

@@ -7,6 +7,7 @@ from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision import ProvisionState
+from dra_scheduling.devices.ledger import Charge
 from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
@@ -45,6 +46,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     provision: ProvisionState | None = None
     disrupt: DisruptState | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
+    charges: tuple[tuple[DeviceID, Charge], ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()

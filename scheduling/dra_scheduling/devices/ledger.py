@@ -142,6 +142,18 @@ class Ledger:
         """What every source says; a live view."""
         return MappingProxyType(self._held)
 
+    @property
+    def charges(self) -> tuple[tuple[DeviceID, Charge], ...]:
+        """What taken devices draw from counters, as far as it is known; their slices may no longer say so."""
+        pools = self._pools.items()
+        return tuple(sorted((DeviceID(*key, name), one) for key, taken in pools for name, one in taken.charges.items()))
+
+    def restore_charges(self, charges: Iterable[tuple[DeviceID, Charge]]) -> None:
+        """Take over the `charges` of an earlier ledger, for the devices that are taken here."""
+        for device, charge in charges:
+            if self.is_taken(device):
+                _charge(self._pools[device.pool_key], device.device, charge)
+
     def hold(self, source: Source, holder: Holder, devices: Iterable[DeviceID], shares: Iterable[Share] = ()) -> None:
         """Let `source` say that `holder` has these devices and shares and nothing else; it replaces what it said."""
         self._replace(source, Held(holder, tuple(devices), tuple(shares)))
