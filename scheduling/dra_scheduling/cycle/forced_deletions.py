@@ -36,16 +36,21 @@ class PodCooldown(Value, frozen=True, kw_only=True):
         return Source("cooldown", f"{self.uid}/{holder}")
 
 
+_ByNode = tuple[dict[str, PodCooldown], dict[str, ClusterEvent]]
+"""The cool-down that ends next on each node, and what its end changes there."""
+
+
 class ForcedDeletions:
     """The pods in cool-down. Methods that change the ledger return which waiting pods should be tried again."""
 
-    __slots__ = ("_cluster", "_pods", "_seconds")
+    __slots__ = ("_by_node", "_cluster", "_pods", "_seconds")
 
     def __init__(self, cluster: Cluster, seconds: float, state: tuple[PodCooldown, ...] = ()) -> None:
         self._cluster = cluster
         self._seconds = seconds
         # By uid, in the order in which the cool-downs end.
         self._pods: dict[str, PodCooldown] = {}
+        self._by_node: _ByNode | None = None
         for one in state:
             self._hold(one)
 
@@ -85,17 +90,24 @@ class ForcedDeletions:
         """Return the outcome with the next cool-down that ends on a node where the pod lacks free devices."""
         if not self._pods or not isinstance(outcome, Unschedulable) or not outcome.wake & ClusterEvent.DEVICES:
             return outcome
-        held = [one for one in self._pods.values() if one.is_gone and one.allocations]
-        changes = {one.node: ClusterEvent.DEVICES for one in held if one.node in self._cluster.nodes}
-        node = next(nodes_that_may_help(self._cluster, outcome.pod, changes), None)
-        first = next((one for one in held if one.node == node), None)
-        if first is None:
+        by_node, changes = self._by_node = self._by_node or self._first_by_node()
+        helping = nodes_that_may_help(self._cluster, outcome.pod, changes)
+        node = next((name for name in helping if name in self._cluster.nodes), None)
+        if node is None:
             return outcome
+        first = by_node[node]
         remark = (
             f"devices on node {node} are in cool-down until {time_of(first.until)}: "
             f"pod {first.pod} was deleted while its containers were running"
         )
         return replace(outcome, message=f"{outcome.message}; {remark}")
+
+    def _first_by_node(self) -> _ByNode:
+        first: dict[str, PodCooldown] = {}
+        for one in self._pods.values():
+            if one.is_gone and one.allocations:
+                first.setdefault(one.node, one)
+        return first, dict.fromkeys(first, ClusterEvent.DEVICES)
 
     def _pod_removed(self, pod: Pod, now: float) -> ClusterEvent:
         if not pod.has_claims or not pod.has_running_containers:
@@ -141,6 +153,7 @@ class ForcedDeletions:
 
     def _hold(self, one: PodCooldown) -> ClusterEvent:
         self._pods[one.uid] = one
+        self._by_node = None
         for holder, allocation in one.allocations.items():
             self._cluster.claims.hold(one.source(holder), held_by(holder, allocation))
         # Nothing is free yet, but the pods that wait for these devices get another message.
@@ -150,6 +163,7 @@ class ForcedDeletions:
         one = self._pods.pop(uid, None)
         if one is None or not one.allocations:
             return ClusterEvent.NOTHING
+        self._by_node = None
         for holder in one.allocations:
             self._cluster.claims.hold(one.source(holder), Held(""))
         return ClusterEvent.DEVICES
