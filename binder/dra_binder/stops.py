@@ -1,4 +1,4 @@
-"""How a step of a bind may end instead of going on: values, since a step that cannot go on is an everyday outcome."""
+"""The outcomes that end a bind early: retry, give up, or the pod is gone. They are values, not exceptions."""
 
 from http import HTTPStatus
 

@@ -1,4 +1,4 @@
-"""Taking a bind back, as a function of what the API server holds: whoever wrote it, now or before a crash."""
+"""Rolls a bind back from the state of the API server alone, so that it also works after a crash."""
 
 from collections.abc import Iterable
 

@@ -1,4 +1,4 @@
-"""LimitRanges: what admission adds to containers that say nothing, and which pods it refuses (plugin LimitRanger).
+"""The defaults and refusals of LimitRanges, as in the admission plugin LimitRanger.
 
 A pod that a server holds already has been admitted: only new ones are looked at.
 """

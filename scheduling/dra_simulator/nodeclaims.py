@@ -1,4 +1,4 @@
-"""The command that tells of NodeClaims, those of a cluster or of files; nothing is changed."""
+"""`dra nodeclaims`: shows the NodeClaims of a cluster or of files, and changes nothing."""
 
 import argparse
 import sys

@@ -1,4 +1,4 @@
-"""The scheduler played on a world: all pending pods, decided one after the other, and nodes planned for the rest."""
+"""`dra simulate`: schedules all pending pods of the input, and plans nodes for those that do not fit."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto

@@ -1,4 +1,4 @@
-"""Workloads of any kind to pods: whoever holds a pod template gets the pods that its controller would create.
+"""Expands any workload with a pod template into the pods that its controller would create.
 
 A pod template is found by its shape (`…template.spec.containers`), so Deployment, StatefulSet, Job, JobSet, MPIJob,
 RayCluster or LeaderWorkerSet need no description each; what multiplies it is found on the way down (`replicas`,

@@ -1,4 +1,4 @@
-"""HTTP sessions for Kopf that tell `dra_operator.watch.watches` what goes over the wire.
+"""HTTP sessions for Kopf that report their lists and watches to `dra_operator.watch.watches`.
 
 Kopf accepts a session of the operator's own (`kopf.AiohttpSession`). Its responses decode lists with orjson, several
 times faster than Kopf would, and note what was listed; of watches they note versions, bookmarks and signs of life, and

@@ -1,4 +1,4 @@
-"""Whether the cluster goes on to serve what it served when this process started: kinds come with upgrades, and go.
+"""Detects kinds that the API server has started or stopped serving since this process began.
 
 Kopf looks for kinds only once, and of a kind that has gone what was last seen stays: a new start puts both right.
 """

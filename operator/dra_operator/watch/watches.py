@@ -1,4 +1,4 @@
-"""What is known of each watch: whether its kind was listed, how far it got, and when it last said anything.
+"""The state of each watch: whether its kind was listed, its resource version, and its last sign of life.
 
 Kopf delivers events object by object, each object in a task of its own, and tells nobody about lists, bookmarks and
 silence. `dra_operator.watch.session` reads those off the wire and records them here; the event handlers ask `admit`,

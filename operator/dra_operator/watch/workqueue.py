@@ -1,4 +1,4 @@
-"""Which objects are to be looked at, each by one worker at a time, with pauses after failures and with deadlines."""
+"""A work queue with back-off and deadlines; each object is reconciled by one worker at a time."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Hashable

@@ -1,4 +1,4 @@
-"""One alternative for every request, tried on one node: devices for all, or who stands in whose way."""
+"""Tries one alternative for every request on one node; returns the devices, or the conflicting requests."""
 
 from collections.abc import Iterator, Sequence
 from itertools import chain

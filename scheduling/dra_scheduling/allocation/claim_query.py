@@ -1,4 +1,4 @@
-"""What the claims of one pod ask for, ready to be asked of many nodes: made once for all pods of a pod class."""
+"""The claims of a pod, prepared once for its class so that many nodes can be evaluated."""
 
 from collections.abc import Hashable, Iterable, Sequence
 from typing import NamedTuple

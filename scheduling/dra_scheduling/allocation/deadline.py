@@ -1,4 +1,4 @@
-"""Whether time is up, as those say who ask: nothing here looks at a clock by itself."""
+"""The deadline of a search, as a callback: the library never reads a clock."""
 
 from collections.abc import Callable
 

@@ -1,4 +1,4 @@
-"""What a refusal says of ResourceSlices that a node lacks. No search sees that: nodes alike share their answers."""
+"""Adds a node's missing ResourceSlices to a refusal, outside the search that equivalent nodes share."""
 
 from collections.abc import Sequence
 from functools import lru_cache

@@ -1,4 +1,4 @@
-"""What a search does, told in the words of the API: whoever wants to show or count its steps is a reporter."""
+"""Reports the steps of a search with the API's names of requests and devices."""
 
 from collections.abc import Sequence
 from typing import Protocol

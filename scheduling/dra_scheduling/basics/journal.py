@@ -1,4 +1,4 @@
-"""The one journal of a statement: the inverse of every step, kept by whoever takes it, newest last."""
+"""The undo log of a statement: the inverse of every step, newest last."""
 
 from collections.abc import Callable
 

@@ -1,4 +1,4 @@
-"""The part of the loop that removes nodes: looks every few seconds whether any is not needed.
+"""The disruption part of the loop: checks periodically for nodes that can be removed.
 
 What it decides is a list of writes, in order. Until they are made (or not), nothing new is decided; what is left of an
 earlier decision, by this process or another, is found on the NodeClaims themselves.

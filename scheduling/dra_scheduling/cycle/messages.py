@@ -1,4 +1,4 @@
-"""What pods are told of plans: the texts of conditions and Events about NodeClaims."""
+"""The texts of pod conditions and Events about NodeClaims."""
 
 import msgspec
 

@@ -1,4 +1,4 @@
-"""Which pods are to be planned for, and when: those that come together are planned together."""
+"""The batching window for provisioning: pods that arrive together are planned together."""
 
 import heapq
 

@@ -1,4 +1,4 @@
-"""Who watches the loop at work: metrics, logs, traces. The loop itself writes none of them."""
+"""The hooks through which the loop feeds metrics, logs and traces."""
 
 from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext

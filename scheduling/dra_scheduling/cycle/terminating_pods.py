@@ -1,4 +1,4 @@
-"""Nodes that pods begin to leave: room and devices there are about to be free, and pods may wait for them instead."""
+"""Nodes with terminating pods: pending pods may wait for their room and devices instead of a new node."""
 
 import msgspec
 

@@ -1,4 +1,4 @@
-"""How long expressions go on being put to devices."""
+"""The budget for evaluating CEL expressions on devices."""
 
 from collections.abc import Callable
 

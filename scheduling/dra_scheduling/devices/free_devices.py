@@ -1,4 +1,4 @@
-"""What of a pool's devices in reach of a node is still to be had, as it follows from the ledger."""
+"""The devices of a pool that a node can reach and that are free in the ledger."""
 
 from collections.abc import Mapping
 

@@ -1,4 +1,4 @@
-"""The one record of what is taken: devices and shares of devices, who holds them, and who says so.
+"""The one record of allocated devices and shares, each with its holder and the source of that fact.
 
 Several sources may say that one holder has a device (a BindRequest first, then the claim itself). A device is free
 again when the last source lets go of it. What a taken device draws from shared counters is remembered here as well,

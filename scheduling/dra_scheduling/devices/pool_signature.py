@@ -1,4 +1,4 @@
-"""What a search sees of a pool in reach of a node, as one object: pools that look the same can be decided once."""
+"""The signature of a pool as seen from a node: pools with equal signatures are searched once."""
 
 from collections.abc import Hashable, Mapping, Sequence
 from functools import lru_cache

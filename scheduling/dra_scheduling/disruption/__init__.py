@@ -1,4 +1,4 @@
-"""Nodes that go: what if they did, which of them should, and what is to be done for that, one write after the other."""
+"""Node disruption: finds candidates, simulates their removal, and executes decisions one write at a time."""
 
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, still_replaced, survey
 from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of

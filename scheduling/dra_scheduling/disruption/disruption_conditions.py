@@ -1,4 +1,4 @@
-"""What NodeClaims say of disruption in their status: that they have drifted, may be consolidated, and why they go.
+"""The NodeClaim conditions `Drifted`, `Consolidatable` and `DisruptionReason`.
 
 Names and meaning are Karpenter's: each condition is True or not there. They follow from what the API shows and from
 when pods came or went, so that nothing is lost with the process that writes them.

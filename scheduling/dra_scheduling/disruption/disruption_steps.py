@@ -1,4 +1,4 @@
-"""What is to be written next so that nodes go. Every step may be taken twice, and none relies on one before it."""
+"""The writes that remove nodes. Every step is idempotent and independent of earlier ones."""
 
 import msgspec
 

@@ -1,4 +1,4 @@
-"""How a decision is carried out, as a function of what is written: whatever was killed, the next look goes on.
+"""Derives the next steps of a disruption from the API objects alone, so that it resumes after a crash.
 
 What stands in for a node is made first. Then the node says that it goes, takes no pods any more, waits until everything
 that stands in for it is initialized, and is looked at once more. Only then is its NodeClaim deleted.

@@ -1,4 +1,4 @@
-"""Initialized nodes as hosts of a plan: made once a pod is to be asked of one, the best of its pod class first."""
+"""Initialized nodes as hosts of a simulation, created lazily, the best for a pod class first."""
 
 from collections.abc import Hashable, Iterator
 from itertools import chain

@@ -1,4 +1,4 @@
-"""Nodes with devices that somebody has who would not go with the node."""
+"""Nodes whose devices have consumers that would not be evicted with the node."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""Pods that had to leave nodes that go, and whose owners have not made others in their place yet."""
+"""Pods evicted from disrupted nodes whose controllers have not created replacements yet."""
 
 import msgspec
 

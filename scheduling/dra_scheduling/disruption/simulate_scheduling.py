@@ -1,4 +1,4 @@
-"""What if these nodes went away: where their pods would go, with which devices, and what would have to be made.
+"""Simulates removing nodes: the new hosts and devices of their pods, and the NodeClaims that this needs.
 
 The answer is a plan like any other, with the pods' claims planned anew where nobody else uses them. It is made in a
 statement that evicts the pods and closes the nodes, and is undone with it.

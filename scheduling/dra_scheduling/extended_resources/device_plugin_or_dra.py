@@ -1,4 +1,4 @@
-"""Who serves a pod's extended resources on one node: its device plugin or DRA (KEP-5004)."""
+"""Decides whether a node's device plugin or DRA serves each extended resource of a pod (KEP-5004)."""
 
 from collections.abc import Set as AbstractSet
 

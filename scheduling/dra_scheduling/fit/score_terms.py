@@ -1,4 +1,4 @@
-"""What can be said for or against a node that takes the pod: one function a term, which a profile puts in order.
+"""The terms that score a feasible node, one function each; a profile orders or weights them.
 
 Terms for `tiers` are small where a node suits better; those for `weights` are as kube-scheduler's plugins have them: 0
 to 100, or a count that is brought to that over all nodes that take the pod.

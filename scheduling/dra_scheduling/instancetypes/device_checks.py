@@ -1,4 +1,4 @@
-"""Everything about the devices of an InstanceType that the schema of its kind cannot tell."""
+"""Validates the devices of an InstanceType beyond its schema."""
 
 import re
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,4 @@
-"""InstanceTypes made ready for planning, and for the drivers that are made up in their place."""
+"""Expands InstanceTypes into devices and slices, for planning and for fake drivers."""
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

@@ -1,4 +1,4 @@
-"""What an InstanceType says about labels: its requirements, and the offerings under which it can be had."""
+"""The label requirements and offerings of an InstanceType."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""What is wrong with NodePools and requirements, as far as a schema cannot tell."""
+"""Validates NodePools and requirements beyond their schema."""
 
 import re
 from collections.abc import Iterable, Iterator, Mapping

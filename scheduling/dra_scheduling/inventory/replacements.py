@@ -1,4 +1,4 @@
-"""What NodeClaims say of themselves about nodes that are to go: which one goes, and which stands in for it."""
+"""The annotations that link a disrupted NodeClaim and its replacement."""
 
 from dra_scheduling.model.nodeclaims import NodeClaim
 

@@ -1,4 +1,4 @@
-"""Devices of nodes to come with the taints that DeviceTaintRules will put on them."""
+"""Applies DeviceTaintRules to the devices of planned nodes."""
 
 from msgspec.structs import replace
 

@@ -1,4 +1,4 @@
-"""Devices of nodes to come that pods of DaemonSets will take, before any pod that is planned for."""
+"""Reserves the devices of DaemonSet pods on planned nodes, before those of any pending pod."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple

@@ -1,4 +1,4 @@
-"""Which NodeClaims are on their way, and what can be said of the nodes that they will be."""
+"""In-flight NodeClaims as hosts of a plan."""
 
 from collections.abc import Iterable, Iterator, Mapping
 

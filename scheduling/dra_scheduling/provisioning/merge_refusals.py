@@ -1,4 +1,4 @@
-"""What several hosts say of a pod, told once, and how far they were asked."""
+"""Merges the refusals of several hosts, and tracks which hosts were tried."""
 
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple

@@ -1,4 +1,4 @@
-"""What devices take of the own resources of nodes to come (KEP-5517): it differs from one instance type to another."""
+"""The node resources that devices consume on planned nodes, for each instance type (KEP-5517)."""
 
 from collections.abc import Iterator, Mapping
 

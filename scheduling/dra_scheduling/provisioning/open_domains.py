@@ -1,4 +1,4 @@
-"""Where a host may be for rules that look across nodes: in which zone, or any other group that a label makes.
+"""The topology domains, such as zones, in which rules across nodes allow a planned host to be.
 
 A node that is there is in its groups. One to come may still be in several: each choice of open ones is an alternative,
 the preferred one first, and a host that takes a pod under it is held to it, so that the next pod can count the first.

@@ -1,4 +1,4 @@
-"""What is about to change by itself while a plan is made: pods that go, nodes that go, NodeClaims that come up."""
+"""The changes that a plan anticipates: terminating pods, terminating nodes and in-flight NodeClaims."""
 
 from collections.abc import Iterable, Iterator
 

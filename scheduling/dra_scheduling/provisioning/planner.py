@@ -1,4 +1,4 @@
-"""Where pods go that no node takes: to a node about to have room, one being set up, a planned NodeClaim, or a new one.
+"""Plans unschedulable pods onto nodes about to have room, in-flight NodeClaims, or new ones.
 
 The order of hosts is fixed; within one kind the first that takes the pod wins, so that nodes are filled before new ones
 are made. Pods of one class are planned together: a host that refused one of them is not asked again, since a plan only

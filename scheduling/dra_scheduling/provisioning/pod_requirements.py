@@ -1,4 +1,4 @@
-"""What a pod wishes of a node that may not exist yet: one variant after the other, the preferred one first.
+"""A pod's requirements for a planned node, as variants in order of preference.
 
 A preference is a requirement until nothing can be found for it. Wishes are given up so that the sum of the weights of
 those that are held is as large as it can be, which is how kube-scheduler scores nodes.

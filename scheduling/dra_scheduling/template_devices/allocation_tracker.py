@@ -1,4 +1,4 @@
-"""What is taken while a plan is made: what the cluster says, and what candidates have been promised since."""
+"""The devices that are taken during a plan: those in the ledger, and those promised since."""
 
 from collections.abc import Callable, Iterable
 

@@ -1,4 +1,4 @@
-"""Devices of a node being set up that somebody has already, although only templates stand for them so far.
+"""The allocated devices of a node that is not initialized and is still represented by templates.
 
 A scheduler may give away published devices of a node that is not initialized yet. Until it is, the node's template
 devices are what is planned with, so what is held of the published ones is held of the templates.

@@ -1,4 +1,4 @@
-"""The places where a node could come to be, told apart by what can be reached from there.
+"""The possible locations of a planned node, grouped by the published devices that they reach.
 
 A NodeClaim carries one requirement a label, for all its instance types. So devices are only looked for within one box
 of requirements at a time: everything that is reached from the whole box goes together, whatever type uses it.

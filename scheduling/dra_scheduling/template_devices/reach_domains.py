@@ -1,4 +1,4 @@
-"""Where devices for one candidate are looked for: the published pools, and the places that tell them apart."""
+"""The domains in which devices are searched for one host, each with the published pools in reach."""
 
 from collections.abc import Iterable, Iterator, Sequence
 

@@ -1,4 +1,4 @@
-"""The pieces that the API server's validation is written in here: each takes a JSON value and its path.
+"""Building blocks for the API server's validation: each takes a JSON value and its path.
 
 Objects have been decoded before, so their fields have the right types.
 """

@@ -1,1 +1,1 @@
-"""What every node says to one pod, down to the devices that each request could have."""
+"""Explains why each node does or does not fit a pod, down to the devices of each request."""

@@ -1,4 +1,4 @@
-"""A story as the JSON object that scripts read; `docs/simulator.md` describes it."""
+"""An explanation as JSON; `docs/simulator.md` describes it."""
 
 from dra_scheduling.basics.reasons import FoldedReason, fold
 from dra_simulator.explain.explain_pod import Explanation, NearestMiss

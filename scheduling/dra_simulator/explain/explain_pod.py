@@ -1,4 +1,4 @@
-"""The whole story of one pod: what every node says to it, every reason, and which node is the nearest miss."""
+"""The explanation of one pod: all reasons of every node, and the nearest miss."""
 
 from collections.abc import Iterator, Sequence
 from itertools import islice

@@ -1,4 +1,4 @@
-"""A story as tables for people."""
+"""An explanation as tables."""
 
 from collections.abc import Iterator, Sequence
 

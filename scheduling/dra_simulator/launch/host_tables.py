@@ -1,4 +1,4 @@
-"""NodeClaims, and what nodes to be say to a pod, as tables for people."""
+"""Tables of NodeClaims, and of the reasons why instance types do not fit a pod."""
 
 from collections.abc import Iterator, Sequence
 

@@ -1,4 +1,4 @@
-"""The drivers of made-up nodes: each publishes its pool slice by slice, and keeps it as it is to be."""
+"""The drivers of fake nodes: each publishes its pool slice by slice and keeps it reconciled."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""The machines that there are to be had, and what a NodeClaim says of the one that it gets."""
+"""The instance types that can be launched, and the status of a NodeClaim that was launched as one."""
 
 from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand

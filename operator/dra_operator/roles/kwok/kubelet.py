@@ -1,4 +1,4 @@
-"""The kubelets of made-up nodes: pods run, end after the time that they say, and go when they are deleted."""
+"""The kubelets of fake nodes: pods run, finish after their configured time, and terminate when deleted."""
 
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.roles.kwok.behaviour import RUNS_FOR, Behaviour, Pauses, seconds_in

@@ -1,4 +1,4 @@
-"""What a made-up driver publishes, and its next write: a pool changes as a whole, and the new before the old goes.
+"""The desired pool of a fake driver and its next write: new slices are published before old ones are deleted.
 
 Each slice says in annotations what it was made from. So nothing has to be remembered, and a driver that was killed
 between two writes goes on where it stopped.

@@ -1,4 +1,4 @@
-"""Machines for NodeClaims: launched, up as nodes, and gone again. Each look takes the next step that the API shows."""
+"""Launches, registers and terminates fake machines for NodeClaims, one step per reconcile."""
 
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import INSTANCE_TYPES, PODS

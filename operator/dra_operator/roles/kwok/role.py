@@ -1,4 +1,4 @@
-"""The role `kwok`: events name what is to be looked at; provider, drivers and kubelets take one step each time."""
+"""The role `kwok`: events enqueue objects, and provider, drivers and kubelets reconcile them one step at a time."""
 
 import time
 from collections.abc import Coroutine

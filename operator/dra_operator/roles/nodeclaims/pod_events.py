@@ -1,4 +1,4 @@
-"""When pods came to nodes or went from them last, as somebody saw who was looking."""
+"""The last observed time at which a pod was added to or removed from each node."""
 
 from collections.abc import Callable
 

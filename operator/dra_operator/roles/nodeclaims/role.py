@@ -1,4 +1,4 @@
-"""The role `nodeclaims`: events name the objects that are to be looked at, workers look and take one step each time."""
+"""The role `nodeclaims`: events enqueue objects, and workers reconcile them one step at a time."""
 
 import time
 from collections.abc import Coroutine, Iterable, Mapping

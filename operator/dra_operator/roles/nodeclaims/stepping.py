@@ -1,4 +1,4 @@
-"""Takes the steps of NodeClaims, reports them, and returns when to look again.
+"""Executes and reports the life-cycle steps of NodeClaims, and returns when to reconcile again.
 
 Steps that cannot be taken back are taken only when everything has been seen that may speak against them.
 """

@@ -1,4 +1,4 @@
-"""Objects that an API server takes and that cannot be read here, such as a price of `1e400`: they say so themselves."""
+"""Reports in an object's status that it cannot be decoded although the server accepted it (a price of `1e400`)."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any

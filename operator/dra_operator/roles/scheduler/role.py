@@ -1,4 +1,4 @@
-"""The scheduler's role: the cycle's thread, the writers of BindRequests, and what pending pods are told."""
+"""The role `scheduler`: the scheduling thread, and the writers of BindRequests and pod conditions."""
 
 import asyncio
 import time
