@@ -69,17 +69,15 @@ class Evaluator:
     def evaluate(self, node: str) -> Verdict | None:
         """Return the verdict of the node of that name, None where there is none."""
         state = self._nodes.get(node)
-        return None if state is None else self.evaluate_node(state)
-
-    def evaluate_node(self, state: NodeState) -> Verdict:
-        """Return the node's verdict."""
+        if state is None:
+            return None
         pod_class = self._pod_class
         checks = pod_class.checks if state.is_guarded else pod_class.plain_checks
         if checks and (refusal := first_refusal(checks, state)) is not None:
             return Refused(refusal)
         signature = state.signature
         need = self._needs.get(signature) or self._check_room(state, signature)
-        if isinstance(need, Refused):
+        if type(need) is Refused:
             return need
         chosen = total = None
         if pod_class.device_checks:

@@ -8,6 +8,7 @@ What nodes said of a trial is taken back with it: a ranking notes what it forget
 
 import heapq
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import final
 
 import msgspec
 
@@ -21,12 +22,14 @@ SPARE_ENTRIES = 64
 NO_JOURNAL = Journal()
 
 
+@final
 class Fit(msgspec.Struct, frozen=True, gc=False):
     """The node takes pods of the pod class."""
 
     score: Score
 
 
+@final
 class Refused(msgspec.Struct, frozen=True, gc=False):
     """The node cannot take pods of the pod class."""
 
@@ -105,8 +108,7 @@ class Ranking:
             changed |= self._in_changed_domains(changes, self._domains_cursor)
         self._cursor, self._domains_cursor = changes.end, changes.domains_end
         for node in sorted(changed | self._postponed):
-            self._drop(node)
-            self._take_in(node, evaluate(node))
+            self._reevaluate(node, evaluate)
 
     def best(self, changes: ChangeLog, evaluate: Evaluate) -> str | None:
         """Return the best node that still takes the pod class.
@@ -148,8 +150,7 @@ class Ranking:
         """Whether this node takes the pod class, be it the best or not; refreshed before, as for `best`."""
         if node in self._fits and self._takes != changes.shared_takes:
             self._heed_trial(changes)
-            self._drop(node)
-            self._take_in(node, evaluate(node))
+            self._reevaluate(node, evaluate)
         return node in self._fits
 
     def may_be_changed(self, node: str, change: ClusterEvent) -> bool:
@@ -183,8 +184,7 @@ class Ranking:
             self._journal.note(
                 former if tried is Everything.EVERYTHING else lambda: self._put_off(tried, start),
             )
-        for node in sorted(nodes):
-            self._note(node, evaluate(node))
+        self._record(sorted(nodes), evaluate)
         self._build_heap()
 
     def _heed_trial(self, changes: ChangeLog) -> None:
@@ -256,8 +256,7 @@ class Ranking:
         while self._heap:
             _, node, score = self._heap[0]
             if self._fits.get(node) == score:
-                self._drop(node)
-                self._take_in(node, evaluate(node))
+                self._reevaluate(node, evaluate)
                 if self._fits.get(node) == score:
                     return
             else:
@@ -274,23 +273,25 @@ class Ranking:
         self._refusals.pop(node, None)
         self._postponed.discard(node)
 
-    def _take_in(self, node: str, verdict: Verdict | None) -> None:
-        self._note(node, verdict)
-        if isinstance(verdict, Fit):
-            self._push(verdict.score, node)
+    def _reevaluate(self, node: str, evaluate: Evaluate) -> None:
+        self._drop(node)
+        self._record((node,), evaluate)
+        if node in self._fits:
+            self._push(self._fits[node], node)
 
-    def _note(self, node: str, verdict: Verdict | None) -> None:
+    def _record(self, nodes: Iterable[str], evaluate: Evaluate) -> None:
+        """Evaluate nodes that have no verdict. `type` is used because a failing `isinstance` is slow on structs."""
         self._summary = None
-        if verdict is None:
-            return
-        if isinstance(verdict, Fit):
-            self._fits[node] = verdict.score
-            if self._order is not AS_THEY_ARE:
-                self._order.noted(verdict.score)
-        else:
-            self._refusals[node] = verdict
-            if isinstance(verdict, Unknown) and verdict.is_postponed:
-                self._postponed.add(node)
+        for node in nodes:
+            verdict = evaluate(node)
+            if type(verdict) is Fit:
+                self._fits[node] = verdict.score
+                if self._order is not AS_THEY_ARE:
+                    self._order.noted(verdict.score)
+            elif verdict is not None:
+                self._refusals[node] = verdict
+                if type(verdict) is Unknown and verdict.is_postponed:
+                    self._postponed.add(node)
 
     def _push(self, score: Score, node: str) -> None:
         heapq.heappush(self._heap, (self._order.key(score), node, score))
