@@ -21,12 +21,13 @@ from dra_bench import (
     memory,
     page,
     planning,
+    pod_rules,
     searches,
     startup,
     sweeps,
 )
 from dra_bench.machine import this_machine
-from dra_bench.report import Say, Table
+from dra_bench.report import Table
 from dra_controlplane.errors import ControlPlaneError
 from dra_oracle.build import OracleError
 
@@ -37,12 +38,15 @@ INTERRUPTED = 130
 class Section(msgspec.Struct, frozen=True):
     """How to measure, and how to show it."""
 
-    measure: Callable[[Say], Sequence[Any]]
+    measure: Callable[..., Sequence[Any]]
     table: Callable[[Sequence[Any]], Table]
+    options: tuple[str, ...] = ()
+    """The arguments of the command that `measure` takes by name, after the function that shows progress."""
 
 
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
+    "pod-rules": Section(pod_rules.measure, pod_rules.table, ("workloads", "size")),
     "binds": Section(binds.measure, binds.table),
     "start-up": Section(startup.measure, startup.table),
     "searches": Section(searches.measure, searches.table),
@@ -81,6 +85,8 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="make bench", description=__doc__)
     known = ", ".join((*SECTIONS, *GROUPS))
     parser.add_argument("--only", type=names, default=(), help=f"comma list of {known}")
+    parser.add_argument("--rows", dest="workloads", type=pod_rules.workloads_named, help="of pod-rules: plain,spread-*")
+    parser.add_argument("--nodes", dest="size", type=int, help="of pod-rules: scale it to this many nodes")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument("--no-page", action="store_true", help=f"leave {page.PAGE.name} as it is")
@@ -110,9 +116,10 @@ def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:
 def _run(name: str, arguments: argparse.Namespace) -> Sequence[Any]:
     section, machine, started = SECTIONS[name], this_machine(), time.monotonic()
     _say(f"{name}: on {machine}")
-    measured = section.measure(lambda line: _say(f"{name}: {line}"))
+    options = {key: value for key, value in vars(arguments).items() if key in section.options and value}
+    measured = section.measure(lambda line: _say(f"{name}: {line}"), **options)
     table = section.table(measured)
-    if not arguments.no_page:
+    if not arguments.no_page and not options:
         page.write(name, f"{table.markdown()}\n{machine}.\n")
     if arguments.output == "table":
         _show(name, table)

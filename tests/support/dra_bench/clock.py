@@ -2,7 +2,8 @@
 
 import gc
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from statistics import median
 
 import msgspec
@@ -24,6 +25,17 @@ def timed(action: Callable[[], object]) -> Took:
     wall, cpu = time.perf_counter(), time.process_time()
     action()
     return Took((time.perf_counter() - wall) * 1e3, (time.process_time() - cpu) * 1e3)
+
+
+@contextmanager
+def frozen_heap() -> Iterator[None]:
+    """Hide all objects so far from the garbage collector, as the operator does after it has listed everything."""
+    gc.collect()
+    gc.freeze()
+    try:
+        yield
+    finally:
+        gc.unfreeze()
 
 
 def middle(several: Iterable[Took]) -> Took:

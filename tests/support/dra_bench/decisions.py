@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from dra_bench import world
+from dra_bench.clock import frozen_heap
 from dra_bench.report import Say, Table
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
@@ -50,13 +51,10 @@ def _run(nodes: int) -> Decisions:
     for item in (*objects, *pods):
         cluster.apply(item)
     taken_in = time.perf_counter() - started
-    # What the operator does after it has listed everything.
-    gc.collect()
-    gc.freeze()
-    started, used = time.perf_counter(), time.process_time()
-    result = schedule(cluster, cluster.pending())
-    elapsed, used = time.perf_counter() - started, time.process_time() - used
-    gc.unfreeze()
+    with frozen_heap():
+        started, used = time.perf_counter(), time.process_time()
+        result = schedule(cluster, cluster.pending())
+        elapsed, used = time.perf_counter() - started, time.process_time() - used
     return Decisions(
         nodes=nodes,
         placed=sum(isinstance(outcome, Assignment) for outcome in result.outcomes),
