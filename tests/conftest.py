@@ -16,6 +16,7 @@ pytest_plugins = (
     "dra_cluster.apart",
     "dra_cluster.whole",
     "dra_cluster.stage",
+    "dra_cluster.storage",
     "dra_operating.fixtures",
     "dra_node.fixtures",
 )

@@ -17,6 +17,8 @@ PODS = "v1/pods"
 EVENTS = "v1/events"
 CLAIMS = "resource.k8s.io/v1/resourceclaims"
 BIND_REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
+VOLUMES = "v1/persistentvolumes"
+VOLUME_CLAIMS = "v1/persistentvolumeclaims"
 KINDS = (PODS, EVENTS, CLAIMS, BIND_REQUESTS)
 RECONNECT_SECONDS = 0.2
 

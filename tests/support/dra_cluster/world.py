@@ -4,7 +4,7 @@ import uuid
 from collections.abc import Mapping, Sequence
 
 from dra_builders import manifests
-from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, EVENTS, PODS, Mirror
+from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, EVENTS, PODS, VOLUME_CLAIMS, VOLUMES, Mirror
 from dra_cluster.witness import SPECIAL, exclusive_devices, named_special_claim, phase_of
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.waiting import PATIENCE
@@ -18,6 +18,20 @@ OF_CLUSTER = {
     "DeviceClass": CLASSES,
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",
     "RuntimeClass": "node.k8s.io/v1/runtimeclasses",
+    "PersistentVolume": VOLUMES,
+    "StorageClass": "storage.k8s.io/v1/storageclasses",
+    "CSIDriver": "storage.k8s.io/v1/csidrivers",
+    "CSINode": "storage.k8s.io/v1/csinodes",
+    "VolumeAttachment": "storage.k8s.io/v1/volumeattachments",
+}
+# Deleting a namespace takes seconds, during which these would create pods, take volumes or count for the next test.
+REMOVED_FIRST = {
+    "Deployment": "apps/v1/deployments",
+    "ReplicaSet": "apps/v1/replicasets",
+    "StatefulSet": "apps/v1/statefulsets",
+    "Job": "batch/v1/jobs",
+    "PersistentVolumeClaim": VOLUME_CLAIMS,
+    "CSIStorageCapacity": "storage.k8s.io/v1/csistoragecapacities",
 }
 NOT_FOUND = 404
 CONFLICT = 409
@@ -38,6 +52,7 @@ class World:
         self.resource = f"{self.id}.example.com/gpu"
         self.is_contested = False
         self._of_cluster: dict[tuple[str, str], None] = {}
+        self._removed_first: list[tuple[str, str]] = []
 
     def named(self, stem: str) -> str:
         """A name for an object without namespace."""
@@ -47,6 +62,8 @@ class World:
         """Creates an object; one without namespace is removed in the end."""
         if body["kind"] in OF_CLUSTER:
             self._of_cluster[OF_CLUSTER[body["kind"]], body["metadata"]["name"]] = None
+        elif body["kind"] in REMOVED_FIRST:
+            self._removed_first.append((REMOVED_FIRST[body["kind"]], body["metadata"]["name"]))
         return self.api.create(body, namespace=self.namespace)
 
     def ensure(self, body: Json) -> None:
@@ -67,12 +84,25 @@ class World:
             if error.code != NOT_FOUND:
                 raise
 
+    def purge(self, resource: str, name: str) -> None:
+        """Deletes an object without waiting for the owners of its finalizers."""
+        self.remove(resource, name)
+        namespace = None if resource in OF_CLUSTER.values() else self.namespace
+        try:
+            self.api.patch(path_of(resource, name, namespace=namespace), {"metadata": {"finalizers": None}})
+        except ApiError as error:
+            if error.code != NOT_FOUND:
+                raise
+
     def leave(self) -> None:
-        """Removes what has no namespace, and every pod."""
+        """Removes workloads, storage, every pod, and what has no namespace."""
+        for resource, name in self._removed_first:
+            self.purge(resource, name)
         for pod in self.api.items(PODS, namespace=self.namespace):
             self.remove(PODS, pod["metadata"]["name"])
         for resource, name in reversed(self._of_cluster):
-            self.remove(resource, name)
+            remove = self.purge if resource == VOLUMES else self.remove
+            remove(resource, name)
 
     def label_namespace(self, **labels: str | None) -> Json:
         """Gives the namespace labels, takes those away that are None, and returns it."""

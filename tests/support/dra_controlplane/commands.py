@@ -10,7 +10,10 @@ from dra_controlplane.build import Programs
 
 CONTROLLERS = (
     "resourceclaim-controller,device-taint-eviction-controller,"
-    "garbage-collector-controller,namespace-controller,serviceaccount-controller"
+    "garbage-collector-controller,namespace-controller,serviceaccount-controller,"
+    "persistentvolume-binder-controller,ephemeral-volume-controller,"
+    "persistentvolume-protection-controller,persistentvolumeclaim-protection-controller,"
+    "deployment-controller,replicaset-controller,statefulset-controller,job-controller"
 )
 # ServiceAccount would refuse pods until a token controller runs; TaintNodesByCondition taints every new Node
 # until a node life-cycle controller, which there is none of, takes the taint away.
@@ -30,8 +33,7 @@ WITHOUT_KUBELETS = Profile(
     apiserver_flags=("--authorization-mode=RBAC", f"--disable-admission-plugins={ADMISSION_OFF}"),
 )
 WITH_KUBELETS = Profile(
-    controllers=f"{CONTROLLERS},deployment-controller,replicaset-controller,disruption-controller,"
-    "root-ca-certificate-publisher-controller",
+    controllers=f"{CONTROLLERS},disruption-controller,root-ca-certificate-publisher-controller",
     apiserver_flags=(
         "--authorization-mode=Node,RBAC",
         "--enable-admission-plugins=NodeRestriction",
@@ -108,6 +110,8 @@ def controller_manager_command(
         "--use-service-account-credentials=false",
         "--kube-api-qps=2000",
         "--kube-api-burst=4000",
+        # After a conflict the PV controller retries only at its next resync, by default 15 s later.
+        "--pvclaimbinder-sync-period=2s",
         "--secure-port=0",
         *gates,
     ]

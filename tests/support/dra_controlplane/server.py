@@ -55,7 +55,7 @@ class ControlPlane:
         feature_gates: passed to every Kubernetes program.
         apiserver_flags: added to the command line of kube-apiserver.
         ending: ``BY_HAND`` lets the programs outlive this process; see :attr:`stop_command`.
-        profile: ``WITH_KUBELETS`` adds what real nodes and Deployments need.
+        profile: ``WITH_KUBELETS`` adds what real nodes need.
     """
 
     def __init__(
