@@ -33,6 +33,7 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.storage import StorageObject
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
@@ -96,7 +97,7 @@ class Cluster:
             case NodePool() | NodeClaim() | InstanceType() | DaemonSet() | ResourceClaimTemplate():
                 return self.inventory.apply(value)
             case _:
-                return self._apply_offer(value)
+                return ClusterEvent.NOTHING if isinstance(value, StorageObject) else self._apply_offer(value)
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""

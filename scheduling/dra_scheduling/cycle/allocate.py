@@ -98,6 +98,7 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
             resource_claim_allocations=assignment.claims,
             extended_resource_claim_allocation=assignment.extended,
             node_allocatable_resource_claim_statuses=assignment.of_node,
+            volume_bindings=assignment.volumes,
             backoff_limit=backoff_limit,
         ),
     )

@@ -25,7 +25,7 @@ class DevicePluginMigration(ResourceRule[bool]):
     # It reads more only of a migrating node, and such a node shares its signature with no other.
     reads_only_room: ClassVar[bool] = True
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: requests and claims are already part of the class."""
         return None
 

@@ -16,7 +16,7 @@ class AllocatedClaims(Rule[ResolvedClaims]):
     name: ClassVar[str] = "AllocatedClaims"
     is_of_instance_type: ClassVar[bool] = True
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: the claims themselves are part of what makes a class."""
         return None
 
@@ -36,7 +36,7 @@ class DynamicResources(ResourceRule[bool]):
     name: ClassVar[str] = "DynamicResources"
     is_prerequisite: ClassVar[bool] = True
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: requests and claims are already part of the class."""
         return None
 

@@ -17,7 +17,7 @@ class ExtendedResources(ResourceRule[PodNeeds]):
     reads_only_room: ClassVar[bool] = True
     is_prerequisite: ClassVar[bool] = True
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: requests and claims are already part of the class."""
         return None
 

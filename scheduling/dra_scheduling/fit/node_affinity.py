@@ -19,7 +19,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
 
     name: ClassVar[str] = "NodeSelector"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return pod.spec.node_selector
 
@@ -51,7 +51,7 @@ class NodeAffinityRule(Rule[NodeSelector]):
 
     name: ClassVar[str] = "NodeAffinity"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return pod.spec.affinity.node_affinity
 

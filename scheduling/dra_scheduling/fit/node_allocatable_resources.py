@@ -25,7 +25,7 @@ class NodeAllocatableResources(ResourceRule[bool]):
 
     name: ClassVar[str] = "NodeAllocatableResources"
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: requests and claims are already part of the class."""
         return None
 

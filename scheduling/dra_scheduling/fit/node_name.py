@@ -13,7 +13,7 @@ class NodeName(Rule[str]):
 
     name: ClassVar[str] = "NodeName"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return pod.spec.node_name
 

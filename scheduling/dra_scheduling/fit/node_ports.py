@@ -14,7 +14,7 @@ class NodePorts(Rule[tuple[HostPort, ...]]):
 
     name: ClassVar[str] = "NodePorts"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return host_ports(pod)
 

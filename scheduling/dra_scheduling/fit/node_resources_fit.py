@@ -23,7 +23,7 @@ class NodeResourcesFit(ResourceRule[bool]):
     name: ClassVar[str] = "NodeResourcesFit"
     reads_only_room: ClassVar[bool] = True
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return the fields that the pod's requests are computed from."""
         spec = pod.spec
         return spec.overhead, spec.resources, spec.containers, spec.init_containers

@@ -18,7 +18,7 @@ class NodeInitialized(Rule[str]):
     name: ClassVar[str] = "NodeInitialized"
     minds_plain_hosts: ClassVar[bool] = False
 
-    def signature(self, _: Pod) -> object:
+    def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: all pods are one to the rule."""
         return None
 
@@ -37,7 +37,7 @@ class NodeUnschedulable(Rule[Taint]):
     name: ClassVar[str] = "NodeUnschedulable"
     minds_plain_hosts: ClassVar[bool] = False
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return pod.spec.tolerations
 

@@ -31,7 +31,6 @@ need not even be asked there about taints: `plain_checks` are the rules that can
 
 from collections import OrderedDict
 from itertools import takewhile
-from typing import Any
 
 import msgspec
 
@@ -42,7 +41,6 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Ranking
-from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
@@ -144,7 +142,7 @@ class PodClassCache:
             self._pod_classes.clear()
             self._queries = Queries()
             self._revision = classes.revision
-        key = _key(pod, resolved, self._rulebook.rules)
+        key = _key(pod, resolved, self._rulebook)
         pod_class = self._pod_classes.get(key)
         if pod_class is not None:
             self._pod_classes.move_to_end(key)
@@ -173,6 +171,7 @@ class PodClassCache:
             held -= OWN_WEIGHT + len(oldest.ranking)
 
 
-def _key(pod: Pod, resolved: ResolvedClaims, rules: tuple[Rule[Any], ...]) -> tuple[bytes, ...]:
+def _key(pod: Pod, resolved: ResolvedClaims, rulebook: Rulebook) -> tuple[bytes, ...]:
     """Return everything that a verdict may depend on: the signatures of all rules, and the pod's claims."""
-    return (_encoder.encode([rule.signature(pod) for rule in rules]), *map(claim_signature, resolved.claims))
+    signatures = [rule.signature(pod, rulebook.view) for rule in rulebook.rules]
+    return (_encoder.encode(signatures), *map(claim_signature, resolved.claims))

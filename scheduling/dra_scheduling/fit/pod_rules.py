@@ -14,7 +14,7 @@ class UnsupportedFields(Rule[None]):
 
     name: ClassVar[str] = "UnsupportedFields"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return the refusal, not the fields: every pod has a volume with a unique name (`kube-api-access-...`)."""
         return unsupported_refusal(pod)
 

@@ -83,8 +83,8 @@ class Rule(Generic[Prepared]):
     is_of_instance_type: ClassVar[bool] = False
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""
 
-    def signature(self, pod: Pod) -> object:
-        """Return the fields of the pod that the rule reads, JSON-encodable. Pods with equal ones share a class."""
+    def signature(self, pod: Pod, view: RuleView, /) -> object:
+        """Return what the rule reads of the pod and the objects it names, JSON-encodable. Equal ones share a class."""
         raise NotImplementedError
 
     def index(self, view: RuleView) -> PodIndex | None:  # noqa: ARG002 - most rules look at one node

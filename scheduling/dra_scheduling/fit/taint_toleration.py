@@ -22,7 +22,7 @@ class TaintToleration(Rule[Tolerations]):
     name: ClassVar[str] = "TaintToleration"
     minds_plain_hosts: ClassVar[bool] = False
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
         return pod.spec.tolerations
 

@@ -1,7 +1,7 @@
 """BindRequest (scheduling.run.ai/v1alpha2): a complete decision, written down for the binder to carry out.
 
-Group, fields and meaning are KAI's. `podUID`, `claimUID`, `decision`, what claims take of the node, and the status
-fields after `failedAttempts` are additions, all optional.
+Group, fields and meaning are KAI's. `podUID`, `claimUID`, `decision`, `volumeBindings`, what claims take of the node,
+and the status fields after `failedAttempts` are additions, all optional.
 """
 
 from msgspec import field
@@ -42,6 +42,14 @@ class ExtendedResourceClaimAllocation(Value, frozen=True):
     container_mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
 
 
+class VolumeBinding(Value, frozen=True):
+    """How an unbound PersistentVolumeClaim gets its volume: `volume_name`, or if that is empty, by provisioning."""
+
+    claim_name: str
+    claim_uid: str = field(default="", name="claimUID")
+    volume_name: str = ""
+
+
 class BindRequestSpec(Value, frozen=True):
     """The decision. `decision` counts those about the pod from 0 on, so that a repeated one is a new generation."""
 
@@ -53,6 +61,7 @@ class BindRequestSpec(Value, frozen=True):
     resource_claim_allocations: tuple[ResourceClaimAllocation, ...] = ()
     extended_resource_claim_allocation: ExtendedResourceClaimAllocation | None = None
     node_allocatable_resource_claim_statuses: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
+    volume_bindings: tuple[VolumeBinding, ...] = ()
     backoff_limit: int | None = None
     decision: int = 0
 

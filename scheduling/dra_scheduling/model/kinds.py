@@ -16,8 +16,17 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.storage import (
+    CSIDriver,
+    CSINode,
+    CSIStorageCapacity,
+    StorageClass,
+    StorageObject,
+    VolumeAttachment,
+)
 
 KubernetesObject = (
     Node
@@ -28,6 +37,7 @@ KubernetesObject = (
     | ResourceSlice
     | DeviceClass
     | DeviceTaintRule
+    | StorageObject
     | BindRequest
     | NodePool
     | NodeClaim
@@ -92,6 +102,13 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", EVERY_ROLE),
     _kind(ResourceClaim, "resource.k8s.io/v1", "resourceclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(ResourceClaimTemplate, "resource.k8s.io/v1", "resourceclaimtemplates", (SCHEDULER, BINDER), "namespaced"),
+    _kind(StorageClass, "storage.k8s.io/v1", "storageclasses", (SCHEDULER,)),
+    _kind(CSIDriver, "storage.k8s.io/v1", "csidrivers", (SCHEDULER,)),
+    _kind(CSINode, "storage.k8s.io/v1", "csinodes", (SCHEDULER,)),
+    _kind(CSIStorageCapacity, "storage.k8s.io/v1", "csistoragecapacities", (SCHEDULER,), "namespaced"),
+    _kind(VolumeAttachment, "storage.k8s.io/v1", "volumeattachments", (SCHEDULER,)),
+    _kind(PersistentVolume, "v1", "persistentvolumes", (SCHEDULER,)),
+    _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER,), "namespaced"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.

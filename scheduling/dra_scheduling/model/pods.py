@@ -5,6 +5,7 @@ from msgspec import field
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
+from dra_scheduling.model.volume_sources import Volume
 from kube_cel.quantity import Quantity
 
 Rank = tuple[int, str, str, str]
@@ -87,14 +88,6 @@ class PodSchedulingGate(Value, frozen=True):
     """While a pod has a gate it is not scheduled."""
 
     name: str
-
-
-class Volume(Value, frozen=True):
-    """A volume; only whether it needs a PersistentVolumeClaim is read."""
-
-    name: str = ""
-    persistent_volume_claim: object = None
-    ephemeral: object = None
 
 
 class PodSpec(Value, frozen=True):

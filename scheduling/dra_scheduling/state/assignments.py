@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
-from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation, ResourceClaimAllocation
+from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation, ResourceClaimAllocation, VolumeBinding
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 
@@ -12,6 +12,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     """A pod goes to a node with these devices. `claim_keys` names the claim behind each entry of `claims`, in order.
 
     `of_node` is what claims take of the node's own resources; the special claim has no name there yet.
+    `volumes` has an entry for each PersistentVolumeClaim that is not bound yet.
     """
 
     pod: Pod
@@ -20,6 +21,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     claim_keys: tuple[ObjectKey, ...] = ()
     extended: ExtendedResourceClaimAllocation | None = None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
+    volumes: tuple[VolumeBinding, ...] = ()
 
 
 class Promise(msgspec.Struct, frozen=True, kw_only=True):

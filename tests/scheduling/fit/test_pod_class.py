@@ -8,7 +8,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.model.pods import Pod, Volume
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.volume_sources import Volume
 
 
 def with_volume(item: Pod, name: str) -> Pod:

@@ -36,7 +36,7 @@ class NamespaceNodes(Rule[str]):
 
     name: ClassVar[str] = "NamespaceNodes"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return pod.metadata.namespace
 
     def prepare(self, wanted: Wanted, _: RuleView) -> str:
@@ -58,7 +58,7 @@ class NoExperiments(Rule[str]):
     name: ClassVar[str] = "NoExperiments"
     minds_plain_hosts: ClassVar[bool] = False
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return pod.metadata.namespace == "lab"
 
     def prepare(self, wanted: Wanted, _: RuleView) -> str | None:
@@ -75,7 +75,7 @@ class Headroom(ResourceRule[Resources]):
 
     name: ClassVar[str] = "Headroom"
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> Resources:
@@ -92,7 +92,7 @@ class PreferExperiments(Rule[None]):
     name: ClassVar[str] = "PreferExperiments"
     refusal: Refusal | None = None
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> Refusal | None:

@@ -117,7 +117,7 @@ class ZoneSpread(DomainRule):
     def index(self, view: RuleView) -> SpreadIndex:
         return SpreadIndex(view, self._most)
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return app_of(pod)
 
     def prepare(self, wanted: Wanted, view: RuleView) -> Domains | None:
@@ -153,7 +153,7 @@ class KeptOut(DomainRule):
     def index(self, view: RuleView) -> KeepOutIndex:
         return KeepOutIndex(view)
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return app_of(pod)
 
     def prepare(self, wanted: Wanted, view: RuleView) -> Domains | None:
@@ -186,7 +186,7 @@ class ZoneAffinity(DomainRule):
     def index(self, view: RuleView) -> AffinityIndex:
         return AffinityIndex(view)
 
-    def signature(self, pod: Pod) -> object:
+    def signature(self, pod: Pod, _view: RuleView) -> object:
         return pod.metadata.namespace, pod.metadata.labels.get(JOINS)
 
     def prepare(self, wanted: Wanted, view: RuleView) -> Domains | None:
