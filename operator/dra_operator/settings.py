@@ -39,7 +39,7 @@ class ScoreProfile(StrEnum):
     """Which of the nodes that take a pod gets it (`dra_scheduling.fit.score_profiles`)."""
 
     PACK = "pack"
-    KUBE_SCHEDULER = "kube-scheduler"
+    KUBE = "kube"
 
 
 class NodeClaimsMode(StrEnum):

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
 
-SCORE_PROFILES = ("pack", "kube-scheduler")
+SCORE_PROFILES = ("pack", "kube")
 """Named here, since nobody waits for the scheduler who asks for help."""
 SIMULATE_EXAMPLES = """\
 examples:

@@ -14,6 +14,7 @@ class AllocatedClaims(Rule[ResolvedClaims]):
     """Keeps pods off nodes that cannot use the devices that their claims have; a part of DynamicResources."""
 
     name: ClassVar[str] = "AllocatedClaims"
+    part_of: ClassVar[str] = "DynamicResources"
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, _: Pod, _view: RuleView) -> object:

@@ -11,9 +11,10 @@ from dra_scheduling.model.pods import Pod
 
 
 class ExtendedResources(ResourceRule[PodNeeds]):
-    """Turns extended resources that the host does not offer into the special claim; a part of DynamicResources."""
+    """Turns extended resources that the host does not offer into the special claim, if a DeviceClass serves them."""
 
     name: ClassVar[str] = "ExtendedResources"
+    part_of: ClassVar[str] = "NodeResourcesFit"
     reads_only_room: ClassVar[bool] = True
     is_prerequisite: ClassVar[bool] = True
 

@@ -18,6 +18,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
     """Keeps pods off nodes outside of their node selector; a part of kube-scheduler's NodeAffinity."""
 
     name: ClassVar[str] = "NodeSelector"
+    part_of: ClassVar[str] = "NodeAffinity"
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

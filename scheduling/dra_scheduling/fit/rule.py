@@ -74,6 +74,8 @@ class Rule(Generic[Prepared]):
 
     name: ClassVar[str]
     """What kube-scheduler calls its plugin, or the part of it."""
+    part_of: ClassVar[str] = ""
+    """The plugin of kube-scheduler that it is a part of, if it is not a whole one."""
     minds_plain_hosts: ClassVar[bool] = True
     """Whether it may refuse, or give a score other than 0 to, a host that is ready, not cordoned and has no taint."""
 
@@ -83,8 +85,13 @@ class Rule(Generic[Prepared]):
     is_of_instance_type: ClassVar[bool] = False
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""
 
-    def signature(self, pod: Pod, view: RuleView, /) -> object:
-        """Return what the rule reads of the pod and the objects it names, JSON-encodable. Equal ones share a class."""
+    @property
+    def plugin(self) -> str:
+        """The plugin of kube-scheduler that does the same."""
+        return self.part_of or self.name
+
+    def signature(self, pod: Pod, view: RuleView) -> object:
+        """Return the fields of the pod that the rule reads, JSON-encodable. Pods with equal ones share a class."""
         raise NotImplementedError
 
     def index(self, view: RuleView) -> PodIndex | None:  # noqa: ARG002 - most rules look at one node

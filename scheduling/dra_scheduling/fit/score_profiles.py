@@ -220,7 +220,7 @@ PACK = Tiers(
 )
 """Large free pieces stay whole: pods go where least is left."""
 KUBE_SCHEDULER = Weights(
-    "kube-scheduler",
+    "kube",
     (
         WeightedTerm(plugin="DynamicResources", weight=2, term=alternatives_worth, normalization=Normalization()),
         WeightedTerm(plugin="NodeResourcesFit", weight=1, term=least_allocated),

@@ -94,7 +94,7 @@ def test_pack_fills_a_node_and_kube_scheduler_spreads() -> None:
             cluster.apply(one)
         placed[profile.name] = [one.node for one in _assigned(cluster, pods)]
 
-    assert placed == {"pack": ["n1", "n1", "n1", "n1"], "kube-scheduler": ["n1", "n2", "n1", "n2"]}
+    assert placed == {"pack": ["n1", "n1", "n1", "n1"], "kube": ["n1", "n2", "n1", "n2"]}
 
 
 def test_a_preference_outweighs_room_and_an_avoided_taint_outweighs_a_preference() -> None:

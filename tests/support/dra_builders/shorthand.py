@@ -19,9 +19,22 @@ CLASSES: Mapping[str, Json] = {
 }
 LABELS = {
     "zone": "topology.kubernetes.io/zone",
+    "host": "kubernetes.io/hostname",
     "arch": "kubernetes.io/arch",
     "capacity": "karpenter.sh/capacity-type",
 }
+
+
+def merged(target: Json, patch: Json) -> Json:
+    """Return the target after a JSON merge patch: mappings are merged, None removes, anything else replaces."""
+    found = dict(target)
+    for key, value in patch.items():
+        if value is None:
+            found.pop(key, None)
+        else:
+            are_mappings = isinstance(value, dict) and isinstance(found.get(key), dict)
+            found[key] = merged(found[key], value) if are_mappings else value
+    return found
 
 
 def expressions(written: Json) -> list[Json]:

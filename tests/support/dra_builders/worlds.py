@@ -7,6 +7,7 @@ library, to `dra simulate` or to an API server.
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from dra_builders.pod_terms import pod_affinity, spread_constraint
 from dra_builders.shorthand import (
     CLASSES,
     LABELS,
@@ -15,6 +16,7 @@ from dra_builders.shorthand import (
     claim_of,
     device,
     expressions,
+    merged,
     slice_of,
     taint,
     toleration,
@@ -41,7 +43,8 @@ def _objects(world: Mapping[str, Any]) -> Iterator[Json]:
         yield made("resource.k8s.io/v1", "DeviceClass", name, spec=spec)
     for word, maker in MAKERS.items():
         for name, said in world.get(word, {}).items():
-            yield maker(name, said or {})
+            yield _with_fields(maker(name, said or {}), said or {})
+    yield from world.get("objects", {}).values()
     for name, said in world.get("daemons", {}).items():
         if "wants" in (said or {}):
             yield claim_template(f"{name}-gpu", said["wants"])
@@ -50,8 +53,13 @@ def _objects(world: Mapping[str, Any]) -> Iterator[Json]:
     for name, said in world.get("claims", {}).items():
         yield write(claim_of(name, said))
     for key, said in world.get("pods", {}).items():
-        for name in _copies(key, said or {}):
-            yield from pod(name, said or {})
+        for name, copy in _copies(key, said or {}).items():
+            yield from pod(name, copy)
+
+
+def _with_fields(manifest: Json, said: Json) -> Json:
+    """Return the manifest with the fields that are written as the API has them."""
+    return merged(manifest, {key: said[key] for key in ("metadata", "spec", "status") if key in said})
 
 
 def standard_classes() -> tuple[Json, ...]:
@@ -73,7 +81,7 @@ def requirements(written: Json) -> list[Json]:
 def namespace(name: str, said: Json) -> Json:
     """Return a namespace; `admin` lets its claims ask for admin access."""
     labels = {ADMIN_ACCESS_LABEL: "true"} if said.get("admin") else {}
-    return made("v1", "Namespace", name, spec={}, labels=labels)
+    return made("v1", "Namespace", name, spec={}, labels=labels | said.get("labels", {}))
 
 
 def node_pool(name: str, said: Json) -> Json:
@@ -204,24 +212,28 @@ def pod(name: str, said: Json) -> Iterator[Json]:
         owner = {"apiVersion": "v1", "kind": "Pod", "name": name, "uid": name, "controller": True}
         yield {**claim, "metadata": {**claim["metadata"], "ownerReferences": [owner]}}  # type: ignore[dict-item]
     meta: Json = {"deletionTimestamp": SOON} if said.get("deleting") else {}
+    if "labels" in said:
+        meta["labels"] = said["labels"]
     if "daemon" in said:
         owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": said["daemon"], "uid": said["daemon"]}
         meta |= {"ownerReferences": [{**owner, "controller": True}]}
     spec = pod_spec(said)
     spec["resourceClaims"] += [{"name": key, "resourceClaimTemplateName": "t"} for key in owned]
-    yield made("v1", "Pod", name, spec=spec, status=status, namespace=namespace_of(said), **meta)
+    yield _with_fields(made("v1", "Pod", name, spec=spec, status=status, namespace=namespace_of(said), **meta), said)
 
 
 def namespace_of(said: Json) -> str:
     """Return the namespace of a pod: that of its DaemonSet, if it has one."""
-    return "kube-system" if "daemon" in said else "default"
+    return str(said.get("namespace", "kube-system" if "daemon" in said else "default"))
 
 
 def pod_spec(said: Json) -> Json:
     """Return the spec of a pod, without claims that are made of templates."""
     wanted = amounts({"cpu": 1, **room(said), **said.get("asks", {})})
     container: Json = {"name": "main", "resources": {"requests": wanted, "limits": amounts(said.get("asks", {}))}}
-    container["ports"] = [{"containerPort": port, "hostPort": port} for port in said.get("ports", [])]
+    container["ports"] = [_port(port) for port in said.get("ports", [])]
+    kinds = {"affinity": "podAffinity", "anti": "podAntiAffinity"}
+    between_pods = {field: pod_affinity(said[word]) for word, field in kinds.items() if word in said}
     claims = [{"name": each, "resourceClaimName": each} for each in said.get("claims", [])]
     claims += [{"name": key, "resourceClaimTemplateName": "t"} for key in said.get("made", {})]
     return {
@@ -229,9 +241,10 @@ def pod_spec(said: Json) -> Json:
         "priority": said.get("priority", 0),
         "nodeName": said.get("runs", ""),
         "nodeSelector": {SHORT.get(key, key): str(value) for key, value in said.get("selector", {}).items()},
-        "affinity": {"nodeAffinity": _affinity(said)},
+        "affinity": {"nodeAffinity": _affinity(said), **between_pods},
+        "topologySpreadConstraints": [spread_constraint(each) for each in said.get("spread", [])],
         "tolerations": [toleration(each) for each in said.get("tolerates", [])],
-        "containers": [container],
+        "containers": [merged(container, said.get("container", {}))],
         "resourceClaims": claims,
     }
 
@@ -243,7 +256,12 @@ def room(said: Json) -> Json:
 
 def amounts(written: Json) -> Json:
     """Return amounts as the API has them."""
-    return {key: str(value) for key, value in written.items()}
+    return {key: str(value) for key, value in written.items() if value is not None}
+
+
+def _port(written: int | Json) -> Json:
+    said = {"hostPort": written} if isinstance(written, int) else written
+    return {"containerPort": said["hostPort"], **said}
 
 
 def _affinity(said: Json) -> Json:
@@ -263,9 +281,11 @@ def _affinity(said: Json) -> Json:
     return found
 
 
-def _copies(key: str, said: Json) -> list[str]:
-    count = said.get("count", 0)
-    return [f"{key}-{number:02}" for number in range(count)] if count else [key]
+def _copies(key: str, said: Json) -> dict[str, Json]:
+    if isinstance(said.get("runs"), dict):
+        counts = said["runs"].items()
+        return {f"{key}-{on}-{number}": {**said, "runs": on} for on, count in counts for number in range(count)}
+    return {f"{key}-{number:02}": said for number in range(said.get("count", 0))} or {key: said}
 
 
 def _groups(written: Json | list[Json]) -> Iterator[Json]:
@@ -295,6 +315,7 @@ MAKERS = {
     "nodes": node,
     "nodeclaims": node_claim,
 }
+WORDS = frozenset({*MAKERS, "classes", "objects", "slices", "claims", "pods"})
 
 
 def _condition(kind: str, value: object) -> Json:

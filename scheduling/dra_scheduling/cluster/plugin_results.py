@@ -1,0 +1,64 @@
+"""What each plugin says of each node for one pod: all refusals and all scores, computed anew for explanations."""
+
+from collections.abc import Mapping
+
+import msgspec
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
+from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.ranking import Fit
+from dra_scheduling.fit.rules import resource_refusals
+from dra_scheduling.fit.score_profiles import Score, Tiers, Weights
+
+
+class NodeScores(msgspec.Struct, frozen=True):
+    """The scores of one feasible node. A plugin that has no preference for the pod may be left out.
+
+    With weights, `by_plugin` is normalized to 0 to 100 and `total` is the weighted sum, as in kube-scheduler's
+    `RunScorePlugins`. With tiers, `by_plugin` has the tiers in order, the smallest is the best, and there is no total.
+    """
+
+    by_plugin: Mapping[str, int]
+    total: int | None = None
+
+
+def plugin_refusals(cluster: Cluster, pod_class: PodClass, node: str) -> dict[str, list[Refusal]]:
+    """Return all refusals of one node by kube-scheduler's name of the plugin; nothing if the node is feasible."""
+    state = cluster.nodes[node]
+    host = NodeHost(pod_class, _devices(cluster), WHOLE_BUDGET).visit(state)
+    filters = ((check.rule, check.refusal(state)) for check in pod_class.checks)
+    found: dict[str, list[Refusal]] = {}
+    for rule, refusal in (*filters, *resource_refusals(pod_class.resource_checks, host)):
+        if refusal is not None:
+            found.setdefault(rule.plugin, []).append(refusal)
+    return found
+
+
+def node_scores(cluster: Cluster, pod_class: PodClass) -> dict[str, NodeScores]:
+    """Return the scores of all feasible nodes by the cluster's profile, the best node first."""
+    evaluate = Evaluator(pod_class, cluster.nodes, _devices(cluster)).evaluate
+    raw = {node: verdict.score for node in sorted(cluster.nodes) if isinstance(verdict := evaluate(node), Fit)}
+    profile = pod_class.profile
+    if isinstance(profile, Weights):
+        return _weighted(profile, raw)
+    names = profile.terms if isinstance(profile, Tiers) else ()
+    return {node: NodeScores(dict(zip(names, raw[node], strict=True))) for node in sorted(raw, key=raw.__getitem__)}
+
+
+def _weighted(profile: Weights, raw: Mapping[str, Score]) -> dict[str, NodeScores]:
+    highest = [max(column) for column in zip(*raw.values(), strict=True)]
+    found = {}
+    for node, score in raw.items():
+        by_plugin = {
+            term.plugin: count if term.normalization is None else term.normalization.of(count, most)
+            for term, count, most in zip(profile.terms, score, highest, strict=True)
+        }
+        found[node] = NodeScores(by_plugin, sum(by_plugin[term.plugin] * term.weight for term in profile.terms))
+    return dict(sorted(found.items(), key=lambda item: -(item[1].total or 0)))
+
+
+def _devices(cluster: Cluster) -> ClaimDevices:
+    return ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)

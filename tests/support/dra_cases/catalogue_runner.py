@@ -1,0 +1,129 @@
+"""Plays a case of the catalogue on a real `Scheduler`, and lists where it differs from what the case expects."""
+
+from collections.abc import Iterator, Sequence
+
+import msgspec
+
+from dra_cases.catalogue import Entry, Step, Texts, listed
+from dra_scheduling.basics.features import Features
+from dra_scheduling.basics.reasons import Refusal, fold
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.plugin_results import node_scores, plugin_refusals
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.reporter import Phase, SilentReporter
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.wire import KubernetesObject, key_of, read
+
+Objects = list[KubernetesObject]
+
+
+class Raising(SilentReporter):
+    """Raises the defects that the loop would only report."""
+
+    def failed(self, phase: Phase, error: Exception, pods: Sequence[Pod]) -> None:
+        raise AssertionError((phase, pods)) from error
+
+    def not_observed(self, event: Event, error: Exception) -> None:
+        raise AssertionError(event) from error
+
+
+def settings_of(entry: Entry) -> SchedulerSettings:
+    """Return the settings of a case; the profile is `kube` unless it names another."""
+    settings = msgspec.convert({"profile": "kube", **entry.settings}, SchedulerSettings)
+    return msgspec.structs.replace(settings, features=Features.of(entry.features))
+
+
+def differences(entry: Entry) -> Iterator[str]:
+    """Yield what is not as expected, in a cluster that lives through all steps and in a fresh one for each."""
+    settings = settings_of(entry)
+    lived = Scheduler(settings, reporter=Raising())
+    before: Objects = []
+    for number, step in enumerate(entry.steps):
+        objects = [read(raw) for raw in step.objects]
+        pod = objects[-1]
+        assert isinstance(pod, Pod)
+        _change(lived, before, objects)
+        fresh = Scheduler(settings, objects=reversed(objects))
+        for age, scheduler in (("lived-in", lived), ("fresh", fresh)):
+            for text in _of_step(scheduler.cluster, pod, entry.plugin, step):
+                yield f"step {number}, {age}: {text}"
+        if step.wakes is not None:
+            yield from _unequal(f"step {number}: wakes", _wakes(settings, before, objects), step.wakes)
+        before = objects
+
+
+def _change(scheduler: Scheduler, before: Objects, after: Objects) -> None:
+    kept = {(type(value), key_of(value)) for value in after}
+    for value in before:
+        if (type(value), key_of(value)) not in kept:
+            scheduler.observe(ObjectRemoved(value), 0)
+    for value in after:
+        if value not in before:
+            scheduler.observe(ObjectChanged(value), 0)
+
+
+def _wakes(settings: SchedulerSettings, before: Objects, after: Objects) -> bool | str:
+    """Return whether the pod, refused in one world, is tried again when that turns into the other."""
+    scheduler, uid = Scheduler(settings, reporter=Raising()), after[-1].metadata.uid
+    scheduler.observe(LeadershipChanged(is_leading=True), 0)
+    _change(scheduler, [], before)
+    if not any(one.pod.metadata.uid == uid for one in scheduler.decide(0).conditions):
+        return "the pod was not pending before this step"
+    scheduler.decide(0)
+    _change(scheduler, before, after)
+    return any(one.pod.metadata.uid == uid for one in scheduler.decide(0).outcomes)
+
+
+def _of_step(cluster: Cluster, pod: Pod, plugin: str, step: Step) -> Iterator[str]:
+    claims = usable_claims(cluster, pod)
+    pod_class = claims if isinstance(claims, Refusal) else class_of(cluster, pod, claims)
+    if not isinstance(pod_class, Refusal):
+        yield from _lacking("the rejection", [], step.rejects)
+        yield from _of_filter(cluster, pod_class, plugin, step)
+        yield from _of_score(cluster, pod, pod_class, plugin, step)
+    elif step.rejects:
+        yield from _lacking("the rejection", [pod_class], step.rejects)
+    elif step != Step(world=step.world, wakes=step.wakes):
+        yield f"rejected for all nodes: {pod_class.message}"
+
+
+def _of_filter(cluster: Cluster, pod_class: PodClass, plugin: str, step: Step) -> Iterator[str]:
+    refusals = {node: plugin_refusals(cluster, pod_class, node).get(plugin, []) for node in sorted(cluster.nodes)}
+    passed = [node for node, found in refusals.items() if not found]
+    if step.fits is not None:
+        yield from _unequal("fits", passed, sorted(step.fits))
+    others = (node for node in refusals if node not in (step.fits or ()))
+    expected = step.refuses if isinstance(step.refuses, dict) else dict.fromkeys(others, step.refuses)
+    for node, texts in expected.items():
+        yield from _lacking(f"the refusal of {node}", refusals[node], texts)
+    if step.skips is not None:
+        asked = {rule.plugin for rule, _ in (*pod_class.checks, *pod_class.resource_checks)}
+        yield from _unequal("skips", plugin not in asked, step.skips)
+
+
+def _of_score(cluster: Cluster, pod: Pod, pod_class: PodClass, plugin: str, step: Step) -> Iterator[str]:
+    scores = node_scores(cluster, pod_class)
+    if step.scores is not None:
+        yield from _unequal("scores", {node: one.by_plugin.get(plugin, 0) for node, one in scores.items()}, step.scores)
+    if step.totals is not None:
+        yield from _unequal("totals", {node: one.total for node, one in scores.items()}, step.totals)
+    (outcome,) = schedule(cluster, [pod]).outcomes
+    cluster.forget(pod.metadata.uid)
+    chosen = outcome.node if isinstance(outcome, Assignment) else None
+    yield from _unequal("chooses", chosen, step.chooses or next(iter(scores), None))
+
+
+def _lacking(subject: str, refusals: list[Refusal], texts: Texts) -> Iterator[str]:
+    said = "; ".join(f"{one.reason}: {one.message}" for one in fold(refusals))
+    return (f"{subject} lacks {text!r}: {said!r}" for text in listed(texts) if text not in said)
+
+
+def _unequal(word: str, actual: object, expected: object) -> Iterator[str]:
+    if actual != expected:
+        yield f"{word} {actual}, expected {expected}"
