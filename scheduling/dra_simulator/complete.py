@@ -178,7 +178,7 @@ class _Reader:
     def _faults(self, value: KubernetesObject, raw: Mapping[str, object]) -> tuple[WireFault, ...]:
         """Return what a server would refuse. What has a UID was stored by one, whatever another one would say."""
         is_stored = bool(value.metadata.uid) and self._kept is Kept.STORABLE
-        return () if is_stored else (*refused(raw), *refused_by_schema(raw))
+        return () if is_stored else (*refused(value, raw), *refused_by_schema(raw))
 
     def _sort_unknown(self, manifest: Manifest, api: str) -> None:
         if self.policies.take(api, manifest.raw):

@@ -12,7 +12,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Toleration
 from dra_scheduling.model.pods import Affinity, Node, NodeAffinity, Pod, PodSpec
 from dra_scheduling.wire import InvalidObjectError, read_as
-from dra_simulator.api_validation.pod_fields import POD_SPEC
+from dra_simulator.api_validation.pod_fields import pod_spec
 from dra_simulator.identity import uid_of
 from dra_simulator.workloads import MOST_PODS, WorkloadPodTemplate, pod_templates
 
@@ -161,7 +161,7 @@ def _pattern(workload: Workload, template: WorkloadPodTemplate) -> Pod:
         holder = template.path if error.path.startswith("$.spec") else template.path.removesuffix(".spec")
         path = holder + error.path.removeprefix("$").removeprefix(".spec")
         raise InvalidObjectError(subject, path, error.problem) from error
-    for fault in POD_SPEC(raw["spec"], template.path):
+    for fault in pod_spec(pod.metadata.labels)(raw["spec"], template.path):
         raise InvalidObjectError(f"{workload.kind} {workload.key}", *fault)
     owner = OwnerReference(
         api_version=str(workload.raw.get("apiVersion")),

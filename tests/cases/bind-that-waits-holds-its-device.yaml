@@ -24,7 +24,7 @@ spec:
   pool: {name: n1, generation: 1, resourceSliceCount: 1}
   nodeName: n1
   devices:
-  - {name: gpu-0, bindingConditions: [example.com/attached]}
+  - {name: gpu-0, bindingConditions: [example.com/attached], bindingFailureConditions: [example.com/failed]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceClaim

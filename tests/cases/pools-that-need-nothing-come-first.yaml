@@ -25,7 +25,7 @@ spec:
   pool: {name: fabric, generation: 1, resourceSliceCount: 1}
   allNodes: true
   devices:
-  - {name: gpu-0, bindsToNode: true, bindingConditions: [example.com/attached]}
+  - {name: gpu-0, bindsToNode: true, bindingConditions: [example.com/attached], bindingFailureConditions: [example.com/failed]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice

@@ -29,7 +29,7 @@ spec:
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice
-metadata: {name: none}
+metadata: {name: none, uid: stored-none}
 spec:
   driver: gpu.example.com
   pool: {name: none, generation: 1, resourceSliceCount: 1}
@@ -38,7 +38,7 @@ spec:
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceSlice
-metadata: {name: two}
+metadata: {name: two, uid: stored-two}
 spec:
   driver: gpu.example.com
   pool: {name: two, generation: 1, resourceSliceCount: 1}

@@ -82,11 +82,62 @@ refused:
   - 'tolerations: [{key: k, effect: Never}]'
   - 'tolerations: [{operator: Equal}]'
   - 'nodeSelector: {k: not a value}'
+  - 'volumes: [<2|{name: v, emptyDir: {}}>]'
+  - 'volumes: [{name: v, persistentVolumeClaim: {}}]'
+  - 'volumes: [{name: v, ephemeral: {}}]'
+  - 'volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce]}}}}]'
+  - 'topologySpreadConstraints: [<2|{topologyKey: z, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}>]'
   affinity:
   - 'key: k, operator: Like'
   - 'key: k, operator: In'
   - 'key: k, operator: Exists, values: [v]'
   - 'key: k, operator: Gt, values: ["1", "2"]'
+  term:
+  - 'labelSelector: {}'
+  - 'topologyKey: not a key'
+  - 'topologyKey: z, labelSelector: {matchExpressions: [{key: k, operator: Gt, values: ["1"]}]}'
+  - 'topologyKey: z, labelSelector: {matchExpressions: [{key: k, operator: In, values: [not a value]}]}'
+  - 'topologyKey: z, namespaceSelector: {matchExpressions: [{key: k, operator: In}]}'
+  - 'topologyKey: z, namespaces: [My_Team]'
+  - 'topologyKey: z, matchLabelKeys: [k]'
+  - 'topologyKey: z, labelSelector: {}, matchLabelKeys: [k], mismatchLabelKeys: [k]'
+  - 'topologyKey: z, labelSelector: {matchLabels: {app: a}}, matchLabelKeys: [app]'
+  weighted:
+  - 'weight: 0, podAffinityTerm: {topologyKey: z}'
+  - 'weight: 101, podAffinityTerm: {topologyKey: z}'
+  - 'weight: 1'
+  spread:
+  - 'maxSkew: 0, whenUnsatisfiable: DoNotSchedule'
+  - 'maxSkew: 1'
+  - 'maxSkew: 1, whenUnsatisfiable: Never'
+  - 'maxSkew: 1, whenUnsatisfiable: DoNotSchedule, minDomains: 0'
+  - 'maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, minDomains: 2'
+  - 'maxSkew: 1, whenUnsatisfiable: DoNotSchedule, nodeTaintsPolicy: Honour'
+  - 'maxSkew: 1, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {k: not a value}}'
+  - 'maxSkew: 1, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app: a}}, matchLabelKeys: [app]'
+  volume claim:
+  - 'resources: {requests: {storage: 1}}'
+  - 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 0}}'
+  - 'accessModes: [RWO], resources: {requests: {storage: 1}}'
+  - 'accessModes: [ReadWriteOnce, ReadWriteOncePod], resources: {requests: {storage: 1}}'
+  - 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}, volumeMode: Raw'
+  - 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1}}, storageClassName: My_Class'
+  volume:
+  - 'local: {path: /disk}'
+  - 'local: {path: /disk}, nodeAffinity: {}'
+  - 'local: {path: /disk}, nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: k, operator: Like}]}]}}'
+  - 'csi: {driver: d.org}'
+  storage class:
+  - 'volumeBindingMode: Immediate'
+  - 'provisioner: d.org, volumeBindingMode: Later'
+  - 'provisioner: d.org, allowedTopologies: [{matchLabelExpressions: [{key: z}]}]'
+  csi node:
+  - '{name: d.org, nodeID: n1, allocatable: {count: -1}}'
+  - '<2|{name: d.org, nodeID: n1}>'
+  capacity:
+  - 'capacity: 1'
+  - 'storageClassName: s, capacity: -1'
+  - 'storageClassName: s, nodeTopology: {matchExpressions: [{key: k, operator: Like}]}'
 accepted:
   device:
   - 'attributes: {<16|a#: {string: <64*x>}>}, capacity: {<16|c#: {value: 1}>}'
@@ -113,3 +164,20 @@ accepted:
   - 'tolerations: [{key: k, effect: PreferNoSchedule}], nodeSelector: {k: ""}'
   affinity:
   - 'key: k, operator: Gt, values: ["1"]'
+  term:
+  - 'topologyKey: z, labelSelector: {matchLabels: {app: b}}, mismatchLabelKeys: [app], namespaceSelector: {}'
+  - 'topologyKey: z, labelSelector: {matchLabels: {absent: a}}, matchLabelKeys: [absent]'
+  weighted:
+  - 'weight: 100, podAffinityTerm: {topologyKey: z}'
+  spread:
+  - 'maxSkew: 1, whenUnsatisfiable: DoNotSchedule, minDomains: 2, labelSelector: {}, matchLabelKeys: [app]'
+  volume claim:
+  - 'accessModes: [ReadWriteOncePod], resources: {requests: {storage: 1}}, storageClassName: ""'
+  volume:
+  - 'csi: {driver: d.org, volumeHandle: h}, volumeMode: Block'
+  storage class:
+  - 'provisioner: kubernetes.io/no-provisioner'
+  csi node:
+  - '{name: d.org, nodeID: n1, allocatable: {count: 0}}'
+  capacity:
+  - 'storageClassName: s, capacity: 0'

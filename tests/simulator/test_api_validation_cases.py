@@ -16,6 +16,10 @@ DEVICE = POOL + ", allNodes: true, devices: [{name: d, %s}]"
 POD = "containers: [{name: m, image: i}], %s"
 REQUIRED = "affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [%s]}}}"
 SHARED = "allowMultipleAllocations: true, capacity: {m: {value: 16, requestPolicy: {%s}}}"
+TERM = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{%s}]}}"
+WEIGHTED = "affinity: {podAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{%s}]}}"
+STORAGE = "storage.k8s.io/v1"
+WITHOUT_SPEC = {"StorageClass", "CSIStorageCapacity"}
 FRAMES = {
     "device": (DRA, "ResourceSlice", DEVICE),
     "policy": (DRA, "ResourceSlice", DEVICE % SHARED),
@@ -27,8 +31,21 @@ FRAMES = {
     "resources": ("v1", "Pod", "containers: [{name: m, image: i, resources: {%s}}]"),
     "pod": ("v1", "Pod", POD),
     "affinity": ("v1", "Pod", POD % REQUIRED % "{matchExpressions: [{%s}]}"),
+    "term": ("v1", "Pod", POD % TERM),
+    "weighted": ("v1", "Pod", POD % WEIGHTED),
+    "spread": ("v1", "Pod", POD % "topologySpreadConstraints: [{topologyKey: z, %s}]"),
+    "volume claim": ("v1", "PersistentVolumeClaim", "%s"),
+    "volume": ("v1", "PersistentVolume", "accessModes: [ReadWriteOnce], capacity: {storage: 1}, %s"),
+    "storage class": (STORAGE, "StorageClass", "%s"),
+    "csi node": (STORAGE, "CSINode", "drivers: [%s]"),
+    "capacity": (STORAGE, "CSIStorageCapacity", "%s"),
 }
 PATHS = {
+    "PersistentVolumeClaim": "/api/v1/namespaces/default/persistentvolumeclaims",
+    "PersistentVolume": "/api/v1/persistentvolumes",
+    "StorageClass": f"/apis/{STORAGE}/storageclasses",
+    "CSINode": f"/apis/{STORAGE}/csinodes",
+    "CSIStorageCapacity": f"/apis/{STORAGE}/namespaces/default/csistoragecapacities",
     "ResourceSlice": f"/apis/{DRA}/resourceslices",
     "DeviceClass": f"/apis/{DRA}/deviceclasses",
     "ResourceClaim": f"/apis/{DRA}/namespaces/default/resourceclaims",
@@ -47,7 +64,8 @@ def manifest(frame: str, part: str) -> Json:
     part = re.sub(r"<(\d+)\|(.*?)>", lambda it: ", ".join(it[2].replace("#", str(n)) for n in range(int(it[1]))), part)
     version, kind, spec = FRAMES[frame]
     content = yaml.safe_load(f"{{{spec % part}}}")
-    return {"apiVersion": version, "kind": kind, "metadata": {"name": "validated"}, "spec": content}
+    fields = content if kind in WITHOUT_SPEC else {"spec": content}
+    return {"apiVersion": version, "kind": kind, "metadata": {"name": "validated", "labels": {"app": "a"}}, **fields}
 
 
 @pytest.mark.parametrize(("verdict", "frame", "part"), CASES)
@@ -55,6 +73,13 @@ def test_check_finds_an_error_in_what_a_server_refuses(verdict: str, frame: str,
     findings = json.loads(dra("check", "-", "-o", "json", text=json.dumps(manifest(frame, part))).out)
 
     assert any(one["severity"] == "error" for one in findings) == (verdict == "refused"), findings
+
+
+@pytest.mark.parametrize(("verdict", "frame", "part"), [one for one in CASES if one[1] in {"device", "policy", "pool"}])
+def test_simulate_leaves_out_a_slice_that_a_server_refuses(verdict: str, frame: str, part: str) -> None:
+    ended = dra("simulate", "-", text=json.dumps(manifest(frame, part)))
+
+    assert ("ResourceSlice validated: $.spec" in ended.err) == (verdict == "refused")
 
 
 @pytest.mark.controlplane

@@ -1,28 +1,32 @@
 """What the API server refuses of the fields of a pod that scheduling reads (pkg/apis/core/validation of Kubernetes)."""
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 
 from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
 from dra_scheduling.wire import WireFault
+from dra_simulator.api_validation.topology_fields import POD_TOPOLOGY, PREFERRED, REQUIRED, label_keys_not_in_selectors
 from dra_simulator.api_validation.validators import (
     DNS_LABEL,
-    LABEL_KEY,
-    LABEL_VALUE,
+    LABELS,
     NODE_SELECTOR_TERM,
     OBJECT_NAME,
     TOLERATION,
+    WEIGHT,
     Faults,
     Json,
+    Validator,
     all_of,
     at,
     keys,
+    nano_of,
     one_of,
     required,
     text,
     unique,
 )
-from kube_cel.quantity import NANO_PER_UNIT, Quantity
+from dra_simulator.api_validation.volume_fields import POD_VOLUMES
+from kube_cel.quantity import NANO_PER_UNIT
 
 CLAIM_SOURCES = ("resourceClaimName", "resourceClaimTemplateName")
 
@@ -49,9 +53,9 @@ def _used_once(claims: Json, path: str) -> Faults:
 
 def _amounts(amounts: Json, path: str) -> Faults:
     for name, amount in amounts.items():
-        if _nano(amount) < 0:
+        if nano_of(amount) < 0:
             yield WireFault(f'{path}["{name}"]', f"expected no negative amount, got {amount}")
-        elif is_extended_name(name) and _nano(amount) % NANO_PER_UNIT:
+        elif is_extended_name(name) and nano_of(amount) % NANO_PER_UNIT:
             yield WireFault(f'{path}["{name}"]', f"expected a whole number, got {amount}")
 
 
@@ -63,9 +67,9 @@ def _within_limits(resources: Json, path: str) -> Faults:
         if limit is None:
             if is_exact:
                 yield WireFault(here, "expected a limit of the same amount: this resource cannot be overcommitted")
-        elif is_exact and _nano(amount) != _nano(limit):
+        elif is_exact and nano_of(amount) != nano_of(limit):
             yield WireFault(here, f"expected as much as the limit of {limit}, got {amount}")
-        elif _nano(amount) > _nano(limit):
+        elif nano_of(amount) > nano_of(limit):
             yield WireFault(here, f"expected at most the limit of {limit}, got {amount}")
 
 
@@ -82,17 +86,10 @@ def _is_for_containers(name: str) -> bool:
     return _is_for_pods(name) or name == "ephemeral-storage" or "/" in name
 
 
-def _nano(amount: object) -> int:
-    try:
-        return Quantity.of(amount).nano if isinstance(amount, str | int | float) else 0
-    except ValueError:
-        return 0
-
-
 _OF_CONTAINER = all_of(keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
 _OF_POD = all_of(keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
 _CONTAINER_RESOURCES = all_of(at("requests", _OF_CONTAINER), at("limits", _OF_CONTAINER), _within_limits)
-POD_SPEC = all_of(
+_POD_SPEC = all_of(
     unique("resourceClaims.*.name"),
     at("resourceClaims.*", required("name", DNS_LABEL), _one_source, *(at(one, OBJECT_NAME) for one in CLAIM_SOURCES)),
     unique("containers.*.name", "initContainers.*.name"),
@@ -102,7 +99,14 @@ POD_SPEC = all_of(
     # Gt and Lt are behind a feature gate, which a cluster may have on.
     at("tolerations.*.operator", one_of("Exists", "Equal", "Gt", "Lt")),
     at("tolerations.*.effect", one_of("NoSchedule", "PreferNoSchedule", "NoExecute")),
-    at("nodeSelector", keys(LABEL_KEY), at("*", LABEL_VALUE)),
-    at("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms.*", NODE_SELECTOR_TERM),
-    at("affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution.*.preference", NODE_SELECTOR_TERM),
+    at("nodeSelector", LABELS),
+    at(f"affinity.nodeAffinity.{REQUIRED}.nodeSelectorTerms.*", NODE_SELECTOR_TERM),
+    at(f"affinity.nodeAffinity.{PREFERRED}.*", WEIGHT, at("preference", NODE_SELECTOR_TERM)),
+    POD_TOPOLOGY,
+    POD_VOLUMES,
 )
+
+
+def pod_spec(labels: Container[str]) -> Validator:
+    """Return the validator of the spec of a pod with these label keys."""
+    return all_of(_POD_SPEC, label_keys_not_in_selectors(labels)) if labels else _POD_SPEC

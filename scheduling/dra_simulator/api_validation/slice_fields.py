@@ -1,11 +1,12 @@
-"""Limits and names of a ResourceSlice (pkg/apis/resource/validation of Kubernetes).
+"""Limits and names of a ResourceSlice (pkg/apis/resource/validation of Kubernetes)."""
 
-They are errors of `dra check` only: a slice that is written by hand to stand for a driver's is simulated as it is.
-"""
-
-from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, MOST_TEXT
-from dra_scheduling.instancetypes.slice_templates import MOST_COUNTER_SETS
-from dra_scheduling.wire import WireFault
+from dra_scheduling.instancetypes.binding_conditions import check_binding_conditions
+from dra_scheduling.instancetypes.consumable_capacity import check_policies
+from dra_scheduling.instancetypes.device_checks import MOST_NAMED_VALUES, MOST_TEXT, is_qualified_name
+from dra_scheduling.instancetypes.instance_type_faults import Findings
+from dra_scheduling.instancetypes.slice_templates import MOST_COUNTER_SETS, most_in_a_slice
+from dra_scheduling.model.slices import Device, ResourceSlice
+from dra_scheduling.wire import WireFault, write
 from dra_simulator.api_validation.validators import (
     DEVICE_EFFECT,
     DNS_LABEL,
@@ -32,6 +33,38 @@ MOST_COMPATIBILITY_GROUPS = 2
 MOST_TAINTS = 16
 MOST_VALID_VALUES = 10
 NODE_FIELDS = ("nodeName", "nodeSelector", "allNodes")
+
+
+def slice_faults(value: ResourceSlice) -> Faults:
+    """Yield what the API server refuses of a slice."""
+    spec = value.spec
+    yield from _SLICE_SPEC(write(value)["spec"], "$.spec")
+    yield from at_most(most_in_a_slice(spec.devices), "devices in a slice")(spec.devices, "$.spec.devices")
+    if spec.devices and spec.shared_counters:
+        yield WireFault("$.spec.sharedCounters", "expected devices or shared counters in a slice, got both")
+    for number, device in enumerate(spec.devices):
+        yield from _device_faults(device, f"$.spec.devices[{number}]")
+
+
+def _device_faults(device: Device, path: str) -> Faults:
+    findings = Findings()
+    check_policies(device.capacity, f"{path}.capacity", findings)
+    check_binding_conditions(device, path, findings)
+    yield from (WireFault(fault.path, fault.message) for fault in findings.faults)
+    for field, names in (("attributes", device.attributes), ("capacity", device.capacity)):
+        for name in names:
+            if not is_qualified_name(name):
+                yield WireFault(f"{path}.{field}", f"expected a C identifier, with or without a domain, got {name}")
+    for name, capacity in device.capacity.items():
+        if capacity.request_policy is not None and not device.allow_multiple_allocations:
+            here = f'{path}.capacity["{name}"].requestPolicy'
+            yield WireFault(here, "expected none without allowMultipleAllocations")
+
+
+def _one_term(selector: Json, path: str) -> Faults:
+    terms = len(selector.get("nodeSelectorTerms", ()))
+    if terms != 1:
+        yield WireFault(f"{path}.nodeSelectorTerms", f"expected exactly one term, got {terms}")
 
 
 def _named_values(device: Json) -> int:
@@ -63,8 +96,11 @@ def _node_selection(spec: Json, path: str) -> Faults:
 
 _SHORT = at_most(MOST_TEXT, "bytes", lambda value: len(value.encode()))
 _COUNTERS = required("counters", at_most(MOST_COUNTERS), keys(DNS_LABEL))
-_NODES = all_of(at("nodeName", OBJECT_NAME), at("nodeSelector.nodeSelectorTerms.*", NODE_SELECTOR_TERM))
+_NODES = all_of(
+    at("nodeName", OBJECT_NAME), at("nodeSelector", _one_term, at("nodeSelectorTerms.*", NODE_SELECTOR_TERM))
+)
 _DEVICE = all_of(
+    at("name", DNS_LABEL),
     at_most(MOST_NAMED_VALUES, "attributes and capacities", _named_values),
     at("attributes", at_most(MOST_ATTRIBUTE_VALUES, "values", _attribute_values)),
     at("attributes.*", _no_empty_list, *(at(one, _SHORT) for one in ("string", "version", "strings.*", "versions.*"))),
@@ -76,7 +112,7 @@ _DEVICE = all_of(
     at("consumesCounters.*.compatibilityGroups", at_most(MOST_COMPATIBILITY_GROUPS)),
     _NODES,
 )
-SLICE_SPEC = all_of(
+_SLICE_SPEC = all_of(
     at("driver", DRIVER),
     at("pool", at("name", _pool_name), at("generation", text(str.isdigit, "0 or more"))),
     _NODES,

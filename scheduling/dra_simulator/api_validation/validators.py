@@ -9,6 +9,7 @@ from typing import Any
 from dra_scheduling.instancetypes.device_checks import DOMAIN
 from dra_scheduling.wire import WireFault
 from kube_cel.functions_kube import has_shape, is_label_key
+from kube_cel.quantity import Quantity
 
 Json = Any
 Faults = Iterator[WireFault]
@@ -52,7 +53,7 @@ def text(holds: Callable[[str], object], expected: str) -> Validator:
 
     def validate(value: Json, path: str) -> Faults:
         if not holds(str(value)):
-            yield WireFault(path, f"expected {expected}, got {value or 'nothing'}")
+            yield WireFault(path, f"expected {expected}, got {str(value) or 'nothing'}")
 
     return validate
 
@@ -77,7 +78,7 @@ def required(field: str, *validators: Validator) -> Validator:
     inner = at(field, *validators)
 
     def validate(value: Json, path: str) -> Faults:
-        if value.get(field):
+        if isinstance(value, Mapping) and value.get(field) not in (None, "", [], (), {}):
             yield from inner(value, path)
         else:
             yield WireFault(f"{path}.{field}", "expected a value, got nothing")
@@ -102,6 +103,17 @@ def unique(steps: str, *others: str) -> Validator:
     return validate
 
 
+def nano_of(amount: object) -> int:
+    """Return a quantity in billionths, 0 for what is none."""
+    try:
+        return Quantity.of(amount).nano if isinstance(amount, str | int | float) else 0
+    except ValueError:
+        return 0
+
+
+POSITIVE = text(lambda amount: nano_of(amount) > 0, "more than 0")
+NOT_NEGATIVE = text(lambda amount: nano_of(amount) >= 0, "0 or more")
+WEIGHT = required("weight", text(lambda weight: 0 < nano_of(weight) <= nano_of(100), "1 to 100"))
 DNS_LABEL = text(lambda name: has_shape("dns1123Label", name), "a DNS label, such as gpu-1")
 OBJECT_NAME = text(lambda name: has_shape("dns1123Subdomain", name), "a DNS subdomain, such as gpu.example.com")
 DRIVER = text(lambda name: DOMAIN.fullmatch(name.lower()), "the name of a driver")
@@ -125,10 +137,12 @@ def _values_for_operator(requirement: Json, path: str) -> Faults:
         yield WireFault(f"{path}.values", f"expected exactly one with operator {operator}, got {count}")
 
 
+def _expressions(*operators: str) -> Validator:
+    known = one_of("In", "NotIn", "Exists", "DoesNotExist", *operators)
+    return at("matchExpressions.*", required("key", LABEL_KEY), required("operator", known), _values_for_operator)
+
+
 TOLERATION = all_of(at("key", LABEL_KEY), at("value", LABEL_VALUE), _no_value_if_exists)
-NODE_SELECTOR_TERM = at(
-    "matchExpressions.*",
-    required("key", LABEL_KEY),
-    required("operator", one_of("In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt")),
-    _values_for_operator,
-)
+NODE_SELECTOR_TERM = _expressions("Gt", "Lt")
+LABELS = all_of(keys(LABEL_KEY), at("*", LABEL_VALUE))
+LABEL_SELECTOR = all_of(at("matchLabels", LABELS), _expressions(), at("matchExpressions.*.values.*", LABEL_VALUE))

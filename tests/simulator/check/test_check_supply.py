@@ -1,23 +1,17 @@
 """What `dra check` finds in NodePools and InstanceTypes, and in claims for nodes that could be made."""
 
-import json
-
 import pytest
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import TYPE_LABEL, made, manifests, standard_classes
-from dra_cases.command import dra
+from dra_cases.command import as_list, findings
 
 UNUSED = "warning InstanceType t $.spec.requirements: no NodePool of the input can use it"
 OF_POOL = "warning NodePool p $.spec.template.spec.requirements"
 
 
-def findings(world: Json, *more: Json) -> list[str]:
-    items = [*standard_classes()[:1], *manifests(world), *more]
-    ended = dra("check", "-", "-o", "json", text=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
-    found = json.loads(ended.out)
-    assert ended.code == (2 if ended.err else any(item["severity"] == "error" for item in found))
-    return [f"{item['severity']} {item['object']} {item['path']}: {item['message']}" for item in found]
+def findings_in(world: Json, *more: Json) -> list[str]:
+    return findings(as_list([*standard_classes()[:1], *manifests(world), *more]))
 
 
 def template(count: int = 1, device_class: str = "a") -> Json:
@@ -92,12 +86,12 @@ GPU: Json = {"pools": {"default": {}}, "types": {"gpu": {"devices": {"a": 4}}}}
     ],
 )
 def test_what_is_wrong_with_supply_is_found(world: Json, finding: str) -> None:
-    assert finding in findings(world)
+    assert finding in findings_in(world)
 
 
 def test_a_type_without_memory_is_one_that_the_api_server_refuses() -> None:
     spec = {"offerings": [{"zone": "z1", "price": "1"}], "capacity": {"cpu": 8}}
-    assert findings({}, made("dra-scheduler.dev/v1alpha1", "InstanceType", "t", spec=spec)) == [
+    assert findings_in({}, made("dra-scheduler.dev/v1alpha1", "InstanceType", "t", spec=spec)) == [
         "error InstanceType t $.spec.capacity: expected what the schema demands: expected cpu and memory"
     ]
 
@@ -106,21 +100,21 @@ def test_a_pool_whose_nodes_others_make_is_named() -> None:
     pool = manifests({"pools": {"theirs": {}}})[0]
     pool["spec"]["template"]["spec"]["nodeClassRef"]["group"] = "karpenter.k8s.aws"
     told = "others make the nodes of karpenter.k8s.aws, the operator only plans with them"
-    assert findings(GPU, pool) == [f"warning NodePool theirs $.spec.template.spec.nodeClassRef.group: {told}"]
+    assert findings_in(GPU, pool) == [f"warning NodePool theirs $.spec.template.spec.nodeClassRef.group: {told}"]
 
 
-def test_sound_supply_has_no_findings() -> None:
-    assert findings(GPU) == []
+def test_sound_supply_has_no_findings_in() -> None:
+    assert findings_in(GPU) == []
 
 
 def test_a_claim_that_a_new_node_serves_is_no_finding() -> None:
-    assert findings(GPU, template(4)) == []
+    assert findings_in(GPU, template(4)) == []
 
 
 def test_a_claim_that_neither_nodes_nor_types_serve_says_what_each_has_against_it() -> None:
     slices: list[Json] = [{"node": "n1", "pool": "n1", "devices": ["d"]}]
     world: Json = {**GPU, "types": {"gpu": {"devices": {"a": 4}}, "other": {"devices": {"a": 2}}}, "slices": slices}
-    (found,) = findings({**world, "nodes": {"n1": {}}}, template(5))
+    (found,) = findings_in({**world, "nodes": {"n1": {}}}, template(5))
     assert found.startswith("warning ResourceClaimTemplate default/t $.spec.spec.devices: is never served")
     assert "0/1 nodes fit: " in found
     assert "NodePool default: no instance type can satisfy the allocation, 0/2 fit" in found
@@ -128,18 +122,20 @@ def test_a_claim_that_neither_nodes_nor_types_serve_says_what_each_has_against_i
 
 def test_types_serve_where_the_input_has_no_node_pool() -> None:
     types: Json = {"types": {"gpu": {"devices": {"a": 4}}}}
-    assert findings(types, template(4)) == []
-    assert "instance types: " in findings({"types": {**types["types"], "two": {"devices": {"a": 3}}}}, template(5))[0]
+    assert findings_in(types, template(4)) == []
+    assert (
+        "instance types: " in findings_in({"types": {**types["types"], "two": {"devices": {"a": 3}}}}, template(5))[0]
+    )
 
 
 def test_devices_of_types_count_as_devices_of_the_input() -> None:
     nobody = {"selectors": [{"cel": {"expression": 'device.driver == "nobody"'}}]}
     classes = made("resource.k8s.io/v1", "DeviceClass", "none", spec=nobody)
-    assert findings(GPU, classes) == [
+    assert findings_in(GPU, classes) == [
         "warning DeviceClass none $.spec.selectors[0].cel.expression: selects none of the 4 devices of the input"
     ]
 
 
 def test_an_extended_resource_that_a_type_has_is_served() -> None:
     world: Json = {"pools": {"p": {}}, "types": {"t": {"has": {"x.org/g": 4}}}, "pods": {"p": {"asks": {"x.org/g": 1}}}}
-    assert findings(world) == []
+    assert findings_in(world) == []

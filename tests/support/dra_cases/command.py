@@ -1,7 +1,9 @@
 """`dra` run in this process."""
 
 import io
+import json
 import sys
+from collections.abc import Iterable
 from contextlib import redirect_stderr, redirect_stdout
 from typing import NamedTuple
 
@@ -33,3 +35,16 @@ def dra(*words: str, text: str = "") -> Ended:
     finally:
         sys.stdin = standard_input
     return Ended(code, out.getvalue(), err.getvalue())
+
+
+def as_list(objects: Iterable[object]) -> str:
+    """Return manifests as the text of one `List`."""
+    return json.dumps({"apiVersion": "v1", "kind": "List", "items": list(objects)})
+
+
+def findings(*texts: str) -> list[str]:
+    """Return `severity object path: message` of all that `dra check` finds in these documents."""
+    ended = dra("check", "-", "-o", "json", text="\n---\n".join(texts))
+    found = json.loads(ended.out)
+    assert ended.code == (2 if ended.err else any(item["severity"] == "error" for item in found))
+    return [f"{item['severity']} {item['object']} {item['path']}: {item['message']}" for item in found]

@@ -11,7 +11,14 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parents[2] / "controlplane"
 TARGET = HERE.parent.parent / "scheduling" / "dra_simulator" / "schema_fields.json"
 VERSIONS = ("1.36", "1.37")
-GROUPS = ("api__v1", "apis__apps__v1", "apis__batch__v1", "apis__policy__v1", "apis__resource.k8s.io__v1")
+GROUPS = (
+    "api__v1",
+    "apis__apps__v1",
+    "apis__batch__v1",
+    "apis__policy__v1",
+    "apis__resource.k8s.io__v1",
+    "apis__storage.k8s.io__v1",
+)
 REF = "#/components/schemas/"
 SHARED = "io.k8s.apimachinery.pkg."
 Types = dict[str, dict[str, str]]

@@ -1,14 +1,5 @@
-"""What nodes are planned from, mutilated: what is wrong is named, and a neighbour gets its node all the same."""
-
-import json
-
-import yaml
-from hypothesis import given
-
-from dra_cases.command import Ended, dra
-from dra_cases.mutilation import Json, mutilated
-
-WORLD = """
+# All that nodes are planned from. `world` is mutilated; the pod of `neighbour` must not notice.
+world:
 - apiVersion: karpenter.sh/v1
   kind: NodePool
   metadata: {name: pool}
@@ -123,8 +114,7 @@ WORLD = """
     nodeSelector: {topology.kubernetes.io/zone: z1}
     resourceClaims: [{name: c, resourceClaimTemplateName: template}]
     containers: [{name: c, resources: {claims: [{name: c}], requests: {cpu: 1}, limits: {example.com/gpu: 1}}}]
-"""
-NEIGHBOUR = """
+neighbour:
 - apiVersion: karpenter.sh/v1
   kind: NodePool
   metadata: {name: sound}
@@ -157,53 +147,3 @@ NEIGHBOUR = """
     tolerations: [{key: sound, operator: Exists}]
     resourceClaims: [{name: c, resourceClaimName: sound}]
     containers: [{name: c, resources: {claims: [{name: c}]}}]
-"""
-OBJECTS: list[Json] = yaml.safe_load(WORLD)
-SOUND: list[Json] = yaml.safe_load(NEIGHBOUR)
-
-
-def run(objects: list[Json], *words: str) -> Ended:
-    return dra(*words, text=json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
-
-
-def neighbour(ended: Ended) -> list[str]:
-    """Return which device the pod next door gets."""
-    return [
-        result["device"]
-        for item in json.loads(ended.out)["bindRequests"]
-        if item["spec"]["podName"] == "sound"
-        for claim in item["spec"]["resourceClaimAllocations"]
-        for result in claim["allocation"]["devices"]["results"]
-    ]
-
-
-def test_the_world_is_sound_before_it_is_mutilated() -> None:
-    ended = run([*OBJECTS, *SOUND], "simulate", "-", "--launch")
-    bound = {item["spec"]["podName"] for item in json.loads(ended.out)["bindRequests"]}
-    assert (ended.code, ended.err, bound) == (0, "", {"sound", "victim"})
-    assert run([*OBJECTS, *SOUND], "check", "-").code == 0
-
-
-@given(mutilated(OBJECTS))
-def test_whatever_is_next_door_a_sound_pod_gets_its_node(objects: list[Json]) -> None:
-    ended = run([*objects, *SOUND], "simulate", "-", "--launch", "--explain", "next-door/sound")
-    assert ended.code in {0, 2}
-    assert neighbour(ended) == ["d0"]
-
-
-@given(mutilated(OBJECTS))
-def test_whatever_is_wrong_checks_and_lists_end_well(objects: list[Json]) -> None:
-    for words in (["check", "-"], ["nodeclaims", "-f", "-"], ["simulate", "-", "--without-node", "n1"]):
-        ended = run(objects, *words, "-o", "json")
-        assert ended.code in {0, 1, 2}
-        assert all(len(line.split(": ", 3)) == 4 for line in ended.problems if not line.startswith("ignored")), (
-            ended.err
-        )
-
-
-@given(mutilated(OBJECTS))
-def test_types_say_of_a_pod_what_the_plan_does(objects: list[Json]) -> None:
-    told = run([*objects, *SOUND], "simulate", "-", "--explain", "next-door/sound")
-    supply = json.loads(told.out)["explanation"]["supply"]
-    assert any(group["fits"] for group in supply["instanceTypes"])
-    assert supply["refusals"] == []
