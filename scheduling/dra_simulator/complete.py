@@ -68,7 +68,8 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     """Everything a cluster would hold, the file that each object of the input stands in, and what cannot be used.
 
     `ignored` counts objects of unknown kinds by `apiVersion Kind`, `unknown` are fields that nothing reads. `now`
-    is the time there (RFC 3339, UTC), empty where nothing tells it.
+    is the time there (RFC 3339, UTC), empty where nothing tells it. `stored_anyway` is what our servers would refuse of
+    objects that have a UID: another server stored them, so they are used.
     """
 
     objects: tuple[KubernetesObject, ...]
@@ -76,6 +77,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     ignored: Mapping[str, int]
     problems: tuple[InputProblem, ...]
     unknown: tuple[UnknownField, ...] = ()
+    stored_anyway: tuple[InputProblem, ...] = ()
     now: str
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
@@ -105,6 +107,7 @@ def complete(loaded: Loaded, namespace: str = "default", now: str | None = None,
         ignored=dict(sorted(reader.ignored.items())),
         problems=tuple(sorted({*loaded.problems, *reader.problems})),
         unknown=tuple(reader.unknown),
+        stored_anyway=tuple(reader.stored_anyway),
         now=now or loaded.now or time_after(objects),
     )
 
@@ -120,6 +123,7 @@ class _Reader:
         "ignored",
         "policies",
         "problems",
+        "stored_anyway",
         "unknown",
         "values",
         "workloads",
@@ -132,6 +136,7 @@ class _Reader:
         self.files: dict[ManifestSubject, str] = {}
         self.ignored: Counter[str] = Counter()
         self.problems: list[InputProblem] = []
+        self.stored_anyway: list[InputProblem] = []
         self.unknown: list[UnknownField] = []
         self.values: list[KubernetesObject] = []
         self.workloads: list[Workload] = []
@@ -165,7 +170,8 @@ class _Reader:
             if self._is_new(subject_of(value), manifest):
                 faults = self._faults(value, raw)
                 name = str(subject_of(value))
-                self.problems += (InputProblem(manifest.file, name, *fault) for fault in faults)
+                noted = self.stored_anyway if value.metadata.uid else self.problems
+                noted += (InputProblem(manifest.file, name, *fault) for fault in faults)
                 if not faults or self._kept is Kept.EVERYTHING:
                     self.values.append(value)
                 for fault in (*unknown_fields_of(raw), *fields_that_do_not_exist(raw)):

@@ -55,7 +55,7 @@ def test_the_world_is_sound_before_it_is_mutilated(world: World) -> None:
     ended = run(objects, "simulate", "-", world.option, "--explain", "victim")
     assert (ended.code, ended.err) == (0, "")
     assert devices_by_pod(ended)["sound"] == ["d0"]
-    assert ("victim" in devices_by_pod(ended)) == (world is not DEVICES)
+    assert "victim" in devices_by_pod(ended)
     assert run(objects, "check", "-").code == 0
 
 

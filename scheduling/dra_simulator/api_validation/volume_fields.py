@@ -21,7 +21,7 @@ from dra_simulator.api_validation.validators import (
 
 
 def _once_pod_alone(modes: Json, path: str) -> Faults:
-    if "ReadWriteOncePod" in modes and len(set(modes)) > 1:
+    if isinstance(modes, list) and 0 < modes.count("ReadWriteOncePod") < len(modes):
         yield WireFault(path, "expected no other access mode beside ReadWriteOncePod")
 
 

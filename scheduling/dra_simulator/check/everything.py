@@ -50,7 +50,7 @@ def check(world: World, features: Features = DEFAULT_FEATURES) -> tuple[Finding,
         )
         for one in world.unknown
     }
-    problems = set(map(Finding.of_problem, world.problems))
+    problems = set(map(Finding.of_problem, (*world.problems, *world.stored_anyway)))
     return tuple(sorted({*_besides(found, problems), *unknown, *problems}))
 
 
