@@ -732,6 +732,32 @@ spec:
                                 - {type: string}
                               x-kubernetes-int-or-string: true
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                volumeBindings:
+                  description: How each unbound PersistentVolumeClaim of the pod gets its volume. Claims that are not listed
+                    must be bound already.
+                  type: array
+                  maxItems: 1024
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [claimName]
+                  items:
+                    type: object
+                    required: [claimName]
+                    properties:
+                      claimName:
+                        description: The PersistentVolumeClaim, in the namespace of this object.
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      claimUID:
+                        description: The UID of the claim that was decided about. Unset, any claim of the name is meant.
+                        type: string
+                        maxLength: 128
+                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                      volumeName:
+                        description: The existing PersistentVolume to bind. Unset, one is provisioned for the selected node.
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                 predictedNUMAZones:
                   description: Guess of the NUMA zones that the pod will use; informative.
                   type: array
@@ -767,7 +793,7 @@ spec:
               type: object
               properties:
                 phase:
-                  description: Counts only for the generation that was observed. Pending waits for devices to be made ready.
+                  description: Counts only for the generation that was observed. Pending waits for devices or volumes.
                   type: string
                   enum: ['', Pending, Succeeded, Failed]
                 reason:
@@ -784,6 +810,6 @@ spec:
                   format: int64
                   minimum: 0
                 lastAttemptTime:
-                  description: When the last attempt ended.
+                  description: When the last attempt ended, or when a pending one began to wait.
                   type: string
                   format: date-time

@@ -48,9 +48,9 @@ def has_binding_conditions(allocation: AllocationResult | None) -> bool:
 def reserved(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | None, now: str) -> ResourceClaimStatus:
     """Return the claim's status with the allocation, unless it has one, and the pod as one more consumer.
 
-    The time of a new allocation is written down where binding conditions run out some time after it.
+    A new allocation gets the time `now`, as with kube-scheduler. Binding conditions time out from then.
     """
-    if allocation is not None and has_binding_conditions(allocation):
+    if allocation is not None:
         allocation = msgspec.structs.replace(allocation, allocation_timestamp=now)
     consumers = claim.status.reserved_for
     if not is_reserved_for(claim, pod.metadata.uid):

@@ -8,10 +8,10 @@ import msgspec
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.allocations import has_binding_conditions
-from dra_binder.plan import Bound, Plan, binding_state, make_plan, special_names
+from dra_binder.plan import Bound, Plan, binding_state, make_plan
 from dra_binder.ports import Ports
 from dra_binder.prechecks import is_contended, is_written, refusal
-from dra_binder.preparation import WaitForDevices, check_readiness, latest
+from dra_binder.preparation import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.settings import ATTEMPTS, DEFAULTS, BinderSettings, limit_of
 from dra_binder.steps import (
     bind,
@@ -26,13 +26,14 @@ from dra_binder.steps import (
 from dra_binder.stops import GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.sweep import unneeded
 from dra_binder.turns import Turns
-from dra_binder.undo import Leftover, release
+from dra_binder.undo import Leftover, leftover_of, release
+from dra_binder.volume_steps import check_volumes, release_volumes, volume_readiness, write_volumes
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import RetryPolicy, retry
 from dra_scheduling.model.bindrequests import FAILED, PENDING, SUCCEEDED, BindRequest, BindRequestStatus
-from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.pods import Pod
 
 T = TypeVar("T")
 
@@ -71,7 +72,7 @@ class Binder:
         """Bind the pod of the BindRequest or undo everything, and return which.
 
         Takes as long as `spec.backoffLimit` attempts with their pauses, each call being bounded by its port, and as
-        drivers need to make devices ready. May be
+        drivers need to make devices and volumes ready. May be
         cancelled or killed at any point: running the same BindRequest again goes on from what the server holds.
         """
         if request.has_ended:
@@ -94,9 +95,12 @@ class Binder:
 
 
 class _Run:
-    """One BindRequest on its way. `pod` is the pod as last seen, `claims` what was written for it."""
+    """One BindRequest on its way. `pod` is the pod as last seen, `claims` what was written for it.
 
-    __slots__ = ("claims", "failures", "log", "pod", "ports", "request", "settings", "turns", "waits_for")
+    `since` is when the bind began to wait. A Pending status keeps it, so that a restart does not extend the deadline.
+    """
+
+    __slots__ = ("claims", "failures", "log", "pod", "ports", "request", "settings", "since", "turns", "waits_for")
 
     def __init__(
         self, ports: Ports, settings: BinderSettings, turns: Turns, request: BindRequest, log: FilteringBoundLogger
@@ -112,6 +116,7 @@ class _Run:
         is_observed = request.status.observed_generation in {0, request.metadata.generation}
         self.failures = request.status.failed_attempts if is_observed else 0
         self.waits_for = request.status.reason if request.phase == PENDING else ""
+        self.since = request.status.last_attempt_time if request.phase == PENDING else ""
 
     async def to_the_end(self) -> Ending:
         limit = limit_of(self.request.spec.backoff_limit)
@@ -148,7 +153,8 @@ class _Run:
         return (
             await self._write_claims(plan)
             or await settle(self.ports, self.claims, self.settings)
-            or await self._until_ready()
+            or await self._write_volumes(plan)
+            or await self._until_ready(plan)
             or await bind(self.ports, self.request, plan)
         )
 
@@ -167,26 +173,29 @@ class _Run:
             return where or Gone(f"pod {self.request.pod_key} does not exist")
         return pod
 
-    async def _until_ready(self) -> Bound | Stop | None:
-        """Wait until the drivers say that all devices are ready, without keeping others from being bound."""
-        if not any(has_binding_conditions(claim.status.allocation) for claim in self.claims):
+    async def _write_volumes(self, plan: Plan) -> Bound | Stop | None:
+        """Write the volumes, which may be irreversible, if the pod still wants them now that its devices are safe."""
+        # A bind that was waiting before a restart has written them. What is missing now was removed on purpose.
+        if not self.request.spec.volume_bindings or self.waits_for:
             return None
-        node = self.request.spec.selected_node
-        keys = {self.request.key, self.request.pod_key, ObjectKey("", node), *(claim.key for claim in self.claims)}
+        pod = await self._waiting_pod()
+        return await write_volumes(self.ports, plan) if isinstance(pod, Pod) else pod
+
+    async def _until_ready(self, plan: Plan) -> Bound | Stop | None:
+        """Wait until all devices are ready and all volumes bound, without keeping others from being bound."""
+        if not plan.volumes and not any(has_binding_conditions(claim.status.allocation) for claim in self.claims):
+            return None
+        keys = {self.request.key, plan.pod.key, ObjectKey("", plan.node), *(claim.key for claim in self.claims)}
+        self.since = self.since or self.ports.clock.now()
         has_waited = False
-        with self.ports.changes.of(keys) as change:
+        with self.ports.changes.of(keys | plan.volume_keys) as change:
             while True:
                 change.clear()
-                claims = latest(self.claims, self.ports.view, self.request.pod_uid)
-                if isinstance(claims, GiveUp):
-                    return claims
-                if self.ports.view.node(node) is None:
-                    return GiveUp(f"node {node} does not exist any more")
-                verdict = check_readiness(claims, self.ports.clock.now(), self.settings.binding_timeout_seconds)
-                if not isinstance(verdict, WaitForDevices):
+                verdict = await self._readiness(plan)
+                if not isinstance(verdict, NotReady):
                     break
                 has_waited = True
-                await self._tell_waiting(verdict.reason)
+                await self._tell_waiting(verdict)
                 await change.wait(verdict.seconds)
                 pod = await self._waiting_pod()
                 if not isinstance(pod, Pod):
@@ -195,13 +204,24 @@ class _Run:
             return await settle(self.ports, self.claims, self.settings)
         return verdict
 
-    async def _tell_waiting(self, reason: str) -> None:
+    async def _readiness(self, plan: Plan) -> NotReady | GiveUp | None:
+        claims = latest(self.claims, self.ports.view, self.request.pod_uid)
+        if isinstance(claims, GiveUp):
+            return claims
+        if self.ports.view.node(plan.node) is None:
+            return GiveUp(f"node {plan.node} does not exist any more")
+        now, timeout = self.ports.clock.now(), self.settings.binding_timeout_seconds
+        volumes = await volume_readiness(self.ports, plan, seconds_between(self.since, now), timeout)
+        return combine(check_readiness(claims, now, timeout), volumes)
+
+    async def _tell_waiting(self, wait: NotReady) -> None:
         """Say in the BindRequest what is waited for, once for each reason, and on the pod once for all."""
+        reason = wait.reason
         if reason == self.waits_for:
             return
         self.log.info("the bind waits", reason=reason)
         if not self.waits_for and self.pod is not None:
-            self.ports.report.waiting(self.request, self.pod, reason)
+            self.ports.report.waiting(self.request, self.pod, reason, wait.cause)
         self.waits_for = reason
         await self._record(reason, PENDING)
 
@@ -248,7 +268,7 @@ class _Run:
         known = await read_claims(self.ports, plan)
         if isinstance(known, GiveUp):
             return known
-        return refusal(self.request, plan, known, self.ports.view) or known
+        return refusal(self.request, plan, known, self.ports.view) or await check_volumes(self.ports, plan) or known
 
     async def _succeed(self, end: Bound) -> Ending:
         told = await self._insist(lambda: self._write_status(SUCCEEDED, ""))
@@ -262,8 +282,7 @@ class _Run:
         return end
 
     async def _back_out(self, end: Stop) -> Ending:
-        spoiled = end.spoiled if isinstance(end, GiveUp) else ()
-        pod = await self._insist(lambda: self._undo(spoiled))
+        pod = await self._insist(lambda: self._undo(end))
         if isinstance(pod, ApiError):
             return Unfinished(f"{end.reason}; not undone yet: {pod}", after=ATTEMPTS.longest)
         match binding_state(self.request, pod):
@@ -279,7 +298,7 @@ class _Run:
             case None:
                 return await self._fail(end.reason, pod)
 
-    async def _undo(self, spoiled: tuple[AllocationResult, ...]) -> Pod | None:
+    async def _undo(self, end: Stop) -> Pod | None:
         """Undo everything unless the pod is bound, and return the pod of that name as the server holds it now."""
         uid = self.request.pod_uid
         pod = await read_pod(self.ports, self.request.pod_key)
@@ -288,25 +307,11 @@ class _Run:
             if pod.spec.node_name:
                 return pod
         ours = [entry.allocation for entry in self.request.spec.resource_claim_allocations]
-        await release(self.ports.claims, self.turns, self._leftover(uid), (*ours, *spoiled))
+        spoiled, overdue = (end.spoiled, end.overdue) if isinstance(end, GiveUp) else ((), ())
+        leftover = leftover_of(self.request, self.pod, self.ports.view)
+        await release(self.ports.claims, self.turns, leftover, (*ours, *spoiled))
+        await release_volumes(self.ports, self.request, overdue)
         return pod
-
-    def _leftover(self, uid: str) -> Leftover:
-        """Return the claims to look at: those that the cache shows, and those that may have been written since."""
-        key = self.request.pod_key
-        shown = tuple(self.ports.view.claims_of_pod(uid))
-        special = {claim.key for claim in shown if claim.is_special_claim_of(key.name, uid)}
-        regular = {claim.key for claim in shown}
-        in_status = ""
-        if self.pod is not None:
-            referred = set(claim_keys(self.pod).values())
-            special -= referred
-            regular |= referred
-            status = self.pod.status.extended_resource_claim_status
-            in_status = status.resource_claim_name if status else ""
-        if self.request.spec.extended_resource_claim_allocation is not None:
-            special |= {ObjectKey(key.namespace, name) for name in special_names(key.name, uid, in_status)}
-        return Leftover(pod=key, uid=uid, special=frozenset(special), regular=frozenset(regular))
 
     async def _fail(self, reason: str, pod: Pod | None) -> Ending:
         told = await self._insist(lambda: self._write_status(FAILED, reason))
@@ -340,7 +345,7 @@ class _Run:
             reason=reason,
             failed_attempts=self.failures,
             observed_generation=self.request.metadata.generation,
-            last_attempt_time=self.ports.clock.now(),
+            last_attempt_time=self.since if phase == PENDING else self.ports.clock.now(),
         )
         with suppress(MissingError):
             await self.ports.bind_requests.patch_status(self.request, status)

@@ -8,7 +8,12 @@ import msgspec
 
 from dra_binder.stops import GiveUp, Gone, Retry, Stop
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec, ExtendedResourceClaimAllocation
+from dra_scheduling.model.bindrequests import (
+    BindRequest,
+    BindRequestSpec,
+    ExtendedResourceClaimAllocation,
+    VolumeBinding,
+)
 from dra_scheduling.model.claims import (
     CLAIM_FINALIZER,
     EXTENDED_CLAIM_ANNOTATION,
@@ -20,6 +25,7 @@ from dra_scheduling.model.claims import (
     ResourceClaimSpec,
 )
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import (
     NodeAllocatableResourceClaimStatus,
     Pod,
@@ -56,6 +62,19 @@ class RegularClaim(msgspec.Struct, frozen=True, kw_only=True):
     allocation: AllocationResult | None
 
 
+class PlannedVolume(msgspec.Struct, frozen=True, kw_only=True):
+    """A PersistentVolumeClaim of the pod. Without a `binding` in the BindRequest it must be bound already."""
+
+    key: ObjectKey
+    is_ephemeral: bool
+    binding: VolumeBinding | None
+
+    @property
+    def volume_name(self) -> str:
+        """The existing volume that was chosen for it; empty if none was."""
+        return self.binding.volume_name if self.binding is not None else ""
+
+
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Everything to write for one pod, well-formed as far as BindRequest and pod can tell."""
 
@@ -64,6 +83,13 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     regular: tuple[RegularClaim, ...]
     extended: ExtendedResourceClaimAllocation | None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
+    volumes: tuple[PlannedVolume, ...] = ()
+
+    @property
+    def volume_keys(self) -> set[ObjectKey]:
+        """The keys of the PersistentVolumeClaims and of the chosen volumes."""
+        chosen = {ObjectKey("", one.volume_name) for one in self.volumes if one.volume_name}
+        return chosen | {one.key for one in self.volumes}
 
     def taken_of_node(self, special: ResourceClaim | None) -> tuple[NodeAllocatableResourceClaimStatus, ...]:
         """Return what kubelet reads: what each claim takes of the node's own resources.
@@ -100,6 +126,12 @@ def binding_state(request: BindRequest, pod: Pod | None) -> Bound | GiveUp | Gon
     return None
 
 
+def awaited_claims(request: BindRequest) -> tuple[ObjectKey, ...]:
+    """Return the PersistentVolumeClaims that a BindRequest is to bind; none once it has ended."""
+    bindings = () if request.has_ended else request.spec.volume_bindings
+    return tuple(ObjectKey(request.metadata.namespace, binding.claim_name) for binding in bindings)
+
+
 def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
     """Return what is to be written for an unbound pod.
 
@@ -108,7 +140,8 @@ def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
     """
     spec = request.spec
     keys = claim_keys(pod)
-    problem = _problem(spec, pod, keys)
+    volumes = _planned_volumes(spec, pod)
+    problem = _problem(spec, pod, keys) or _volume_problem(spec, volumes)
     if problem is not None:
         return GiveUp(f"BindRequest {request.key} is malformed: {problem}")
     entries = {entry.name: entry for entry in spec.resource_claim_allocations}
@@ -134,6 +167,7 @@ def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
         of_node=spec.node_allocatable_resource_claim_statuses,
         regular=tuple(regular.values()),
         extended=spec.extended_resource_claim_allocation,
+        volumes=volumes,
     )
 
 
@@ -185,6 +219,23 @@ def _suffix(seed: str) -> str:
         number, letter = divmod(number, len(SUFFIX_LETTERS))
         letters.append(SUFFIX_LETTERS[letter])
     return "".join(letters)
+
+
+def _planned_volumes(spec: BindRequestSpec, pod: Pod) -> tuple[PlannedVolume, ...]:
+    bindings = {binding.claim_name: binding for binding in spec.volume_bindings}
+    planned = (
+        PlannedVolume(key=one.key, is_ephemeral=one.is_ephemeral, binding=bindings.get(one.key.name))
+        for one in volume_claims(pod)
+    )
+    return tuple(dict.fromkeys(planned))
+
+
+def _volume_problem(spec: BindRequestSpec, volumes: Iterable[PlannedVolume]) -> str | None:
+    unknown = {binding.claim_name for binding in spec.volume_bindings} - {one.key.name for one in volumes}
+    if unknown:
+        return f"the pod does not use PersistentVolumeClaim {min(unknown)!r}"
+    chosen = [binding.volume_name for binding in spec.volume_bindings if binding.volume_name]
+    return next((f"PersistentVolume {name!r} is given out twice" for name in chosen if chosen.count(name) > 1), None)
 
 
 def _problem(spec: BindRequestSpec, pod: Pod, keys: dict[str, ObjectKey]) -> str | None:

@@ -1,4 +1,4 @@
-"""Everything the binder touches, as small protocols: three kinds of objects, a view of the cache, a clock, a report.
+"""Everything the binder touches, as small protocols: the API objects, a view of the cache, a clock, a report.
 
 Calls that reach the API server are async and raise `dra_binder.errors.ApiError`; an object that they return is as the
 server holds it after the call. Lookups in `View` are plain and cost nothing.
@@ -15,7 +15,11 @@ from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
+
+SELECTED_BY_BINDER = "dra-scheduler.dev/selected-node"
+"""Repeats the selected node on a PersistentVolumeClaim, so that an undo never removes somebody else's selection."""
 
 
 class Claims(Protocol):
@@ -39,6 +43,26 @@ class Claims(Protocol):
 
     async def delete(self, claim: ResourceClaim) -> ResourceClaim | None:
         """Delete the claim; return it while finalizers hold it, None when it is gone."""
+        ...
+
+
+class PersistentVolumes(Protocol):
+    """PersistentVolumes and their claims. Every write holds only for the UID and resourceVersion given."""
+
+    async def get_claim(self, key: ObjectKey) -> PersistentVolumeClaim:
+        """Return the claim as the server holds it now."""
+        ...
+
+    async def get_volume(self, name: str) -> PersistentVolume:
+        """Return the volume as the server holds it now."""
+        ...
+
+    async def set_claim_ref(self, volume: PersistentVolume, claim: PersistentVolumeClaim | None) -> None:
+        """Set `claimRef`, and the bound-by-controller annotation unless the volume was pre-bound; None removes both."""
+        ...
+
+    async def set_selected_node(self, claim: PersistentVolumeClaim, node: str | None) -> None:
+        """Set the selected-node annotation and `SELECTED_BY_BINDER`; None removes both."""
         ...
 
 
@@ -143,6 +167,18 @@ class View(Protocol):
         """Return the claims that this pod controls (its special claims among them) or is in reservedFor of."""
         ...
 
+    def volume_claim(self, key: ObjectKey) -> PersistentVolumeClaim | None:
+        """Return the PersistentVolumeClaim."""
+        ...
+
+    def volume(self, name: str) -> PersistentVolume | None:
+        """Return the PersistentVolume."""
+        ...
+
+    def bind_requests_binding(self, claim: ObjectKey) -> Iterable[BindRequest]:
+        """Return the BindRequests that name the PersistentVolumeClaim and have neither succeeded nor failed."""
+        ...
+
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name, whatever its UID."""
         ...
@@ -207,6 +243,13 @@ class Changes(Protocol):
         ...
 
 
+class WaitCause(Enum):
+    """What a bind waits for. The value is the reason of the pod's event."""
+
+    DEVICES = "BindingConditionsPending"
+    VOLUMES = "VolumeBindingPending"
+
+
 class Report(Protocol):
     """What people are told. Best effort: an implementation returns at once and never raises."""
 
@@ -214,8 +257,8 @@ class Report(Protocol):
         """The pod is bound to the node of the BindRequest (event `Scheduled` on the pod)."""
         ...
 
-    def waiting(self, request: BindRequest, pod: Pod, reason: str) -> None:
-        """Devices have to be made ready before the pod is bound (event `BindingConditionsPending` on the pod)."""
+    def waiting(self, request: BindRequest, pod: Pod, reason: str, cause: WaitCause) -> None:
+        """Devices or volumes have to become ready before the pod is bound (an event on the pod)."""
         ...
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
@@ -227,6 +270,7 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     """All of them together."""
 
     claims: Claims
+    volumes: PersistentVolumes
     pods: Pods
     bind_requests: BindRequests
     view: View

@@ -9,7 +9,7 @@ from datetime import datetime
 import msgspec
 
 from dra_binder.allocations import has_binding_conditions, is_reserved_for, is_same_allocation
-from dra_binder.ports import View
+from dra_binder.ports import View, WaitCause
 from dra_binder.stops import GiveUp
 from dra_scheduling.model.claims import DeviceCondition, DeviceRequestAllocationResult, ResourceClaim
 
@@ -19,11 +19,24 @@ MOST_NAMED = 3
 SHORTEST_WAIT = 1.0
 
 
-class WaitForDevices(msgspec.Struct, frozen=True):
-    """Devices are not ready yet; `seconds` from now the first claim runs out of time, None where none ever does."""
+class NotReady(msgspec.Struct, frozen=True):
+    """The bind has to wait; `seconds` from now the first claim runs out of time, None where none ever does."""
 
     reason: str
     seconds: float | None
+    cause: WaitCause = WaitCause.DEVICES
+
+
+def combine(devices: NotReady | GiveUp | None, volumes: NotReady | GiveUp | None) -> NotReady | GiveUp | None:
+    """Return the readiness of devices and volumes together: a failure of either, else the wait for both."""
+    if devices is None or volumes is None:
+        return devices or volumes
+    reason = f"{devices.reason}; {volumes.reason}"
+    if isinstance(devices, GiveUp):
+        return GiveUp(reason, devices.spoiled, volumes.overdue) if isinstance(volumes, GiveUp) else devices
+    if isinstance(volumes, GiveUp):
+        return volumes
+    return NotReady(reason, min(filter(None, (devices.seconds, volumes.seconds)), default=None))
 
 
 def latest(written: Iterable[ResourceClaim], view: View, uid: str) -> tuple[ResourceClaim, ...] | GiveUp:
@@ -40,7 +53,7 @@ def latest(written: Iterable[ResourceClaim], view: View, uid: str) -> tuple[Reso
     return tuple(claims)
 
 
-def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -> WaitForDevices | GiveUp | None:
+def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -> NotReady | GiveUp | None:
     """Return None if all devices are ready, else what is waited for or has failed.
 
     `now` is RFC 3339 text; a claim has `timeout` seconds from its allocation, whoever waits for it since when.
@@ -58,13 +71,13 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
         if not missing:
             continue
         if allocation.allocation_timestamp:
-            left = timeout - _seconds_between(allocation.allocation_timestamp, now)
+            left = timeout - seconds_between(allocation.allocation_timestamp, now)
             if left <= 0:
-                told = _in_short(missing)
+                told = in_short(missing)
                 return GiveUp(f"not ready {timeout:g} s after the allocation: {told}", spoiled=(allocation,))
             seconds.append(max(left, SHORTEST_WAIT))
         waits += missing
-    return WaitForDevices(f"waiting for {_in_short(waits)}", min(seconds, default=None)) if waits else None
+    return NotReady(f"waiting for {in_short(waits)}", min(seconds, default=None)) if waits else None
 
 
 def _is_lost(written: ResourceClaim, shown: ResourceClaim, uid: str) -> bool:
@@ -112,10 +125,12 @@ def _conditions(claim: ResourceClaim, result: DeviceRequestAllocationResult) -> 
     }
 
 
-def _in_short(lines: Sequence[str]) -> str:
+def in_short(lines: Sequence[str]) -> str:
+    """Return the first few lines as one, with the number of the others."""
     rest = len(lines) - MOST_NAMED
     return "; ".join(lines[:MOST_NAMED]) + (f"; and {rest} more" if rest > 0 else "")
 
 
-def _seconds_between(start: str, end: str) -> float:
+def seconds_between(start: str, end: str) -> float:
+    """Return the seconds from one RFC 3339 time to another."""
     return (datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds()

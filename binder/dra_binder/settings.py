@@ -15,7 +15,7 @@ class BinderSettings(msgspec.Struct, frozen=True, kw_only=True):
     `settle_seconds` is how long another scheduler may take between its decision and its write, waited for only where
     one is active over the same devices; `stand_back_seconds` is how long it is let go first there. `patience_seconds`
     bounds the wait for the own cache and for those who lose. `binding_timeout_seconds` is how long drivers may take
-    until the devices of a claim are ready, from the claim's allocation on.
+    until the devices of a claim are ready, from the claim's allocation on; volumes are awaited during the same time.
     """
 
     scheduler_name: str = "dra-scheduler"

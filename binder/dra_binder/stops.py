@@ -6,6 +6,7 @@ import msgspec
 
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.ids import ObjectKey
 
 TRANSIENT = frozenset({HTTPStatus.UNAUTHORIZED, HTTPStatus.REQUEST_TIMEOUT})
 
@@ -20,11 +21,13 @@ class Retry(msgspec.Struct, frozen=True):
 class GiveUp(msgspec.Struct, frozen=True):
     """The decision cannot be carried out: everything is undone and the BindRequest fails.
 
-    Nobody can go on with a `spoiled` allocation: it goes with its last consumer, whoever decided it.
+    Nobody can go on with a `spoiled` allocation: it goes with its last consumer, whoever decided it. `overdue` are the
+    PersistentVolumeClaims that were not bound in time.
     """
 
     reason: str
     spoiled: tuple[AllocationResult, ...] = ()
+    overdue: tuple[ObjectKey, ...] = ()
 
 
 class Gone(msgspec.Struct, frozen=True):

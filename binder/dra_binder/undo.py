@@ -5,11 +5,14 @@ from collections.abc import Iterable
 import msgspec
 
 from dra_binder.allocations import is_reserved_for, released
-from dra_binder.ports import Claims
+from dra_binder.plan import special_names
+from dra_binder.ports import Claims, View
 from dra_binder.turns import Turns
 from dra_kube.errors import ConflictError, MissingError
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
 
 MAX_CONFLICTS = 5
 
@@ -21,6 +24,24 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
     uid: str
     special: frozenset[ObjectKey]
     regular: frozenset[ObjectKey]
+
+
+def leftover_of(request: BindRequest, pod: Pod | None, view: View) -> Leftover:
+    """Return the claims to look at: those that the cache shows, and those that may have been written since."""
+    key, uid = request.pod_key, request.pod_uid
+    shown = tuple(view.claims_of_pod(uid))
+    special = {claim.key for claim in shown if claim.is_special_claim_of(key.name, uid)}
+    regular = {claim.key for claim in shown}
+    in_status = ""
+    if pod is not None:
+        referred = set(claim_keys(pod).values())
+        special -= referred
+        regular |= referred
+        status = pod.status.extended_resource_claim_status
+        in_status = status.resource_claim_name if status else ""
+    if request.spec.extended_resource_claim_allocation is not None:
+        special |= {ObjectKey(key.namespace, name) for name in special_names(key.name, uid, in_status)}
+    return Leftover(pod=key, uid=uid, special=frozenset(special), regular=frozenset(regular))
 
 
 async def release(claims: Claims, turns: Turns, leftover: Leftover, ours: Iterable[AllocationResult] | None) -> None:

@@ -11,6 +11,7 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 
@@ -20,6 +21,8 @@ BY_KIND: Mapping[Kind, Resource] = {kind.model: Resource.of(kind.model) for kind
 PODS = BY_KIND[Pod]
 NODES = BY_KIND[Node]
 CLAIMS = BY_KIND[ResourceClaim]
+VOLUMES = BY_KIND[PersistentVolume]
+VOLUME_CLAIMS = BY_KIND[PersistentVolumeClaim]
 SLICES = BY_KIND[ResourceSlice]
 BIND_REQUESTS = BY_KIND[BindRequest]
 NODE_POOLS = BY_KIND[NodePool]

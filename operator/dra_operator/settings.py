@@ -143,7 +143,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     ] = 1.0
     binding_timeout_seconds: Annotated[
         float,
-        _seconds("Fail a bind if drivers have not made its devices ready after this many seconds.", 1, 86_400),
+        _seconds("Fail a bind if its devices and volumes are not ready after this many seconds.", 1, 86_400),
     ] = 600.0
     nodeclaims: Annotated[
         NodeClaimsMode,

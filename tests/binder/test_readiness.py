@@ -155,10 +155,10 @@ async def test_a_claim_says_when_it_was_allocated(world: World) -> None:
     assert allocation_times(world) == ["2026-01-01T00:01:17Z"]
 
 
-async def test_claims_whose_devices_need_nothing_say_no_time(world: World) -> None:
+async def test_claims_whose_devices_need_nothing_have_the_time_too(world: World) -> None:
     await world.run(world.add_both_kinds())
 
-    assert allocation_times(world) == ["", ""]
+    assert allocation_times(world) == [world.server.clock.now()] * 2
 
 
 def allocation_times(world: World) -> list[str]:

@@ -15,7 +15,7 @@ metadata:
 rules:
   # What it keeps in memory. A rule about a kind that the cluster does not serve does no harm.
   - apiGroups: [""]
-    resources: [nodes, pods]
+    resources: [nodes, pods, persistentvolumes, persistentvolumeclaims]
     verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
     resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates]
@@ -35,6 +35,10 @@ rules:
   - apiGroups: [resource.k8s.io]
     resources: [resourceclaims/binding]
     verbs: [update, patch]
+  # The claimRef of a chosen volume, and the selected node of a claim that is to be provisioned.
+  - apiGroups: [""]
+    resources: [persistentvolumes, persistentvolumeclaims]
+    verbs: [patch]
   # The special claim that kubelet may read.
   - apiGroups: [""]
     resources: [pods/status]

@@ -12,6 +12,7 @@ from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cycle.failed_nodes import least_recently_failed
 from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
@@ -50,6 +51,13 @@ REGULAR = "Regular"
 DEFAULT_BACKOFF_LIMIT = 3
 # A node's name may be longer than a label's value; the node is in the spec, the label only helps to find the object.
 LONGEST_LABEL_VALUE = 63
+
+
+class NodeHints(msgspec.Struct, frozen=True, kw_only=True):
+    """What overrides the scores for one pod: nodes to try first, and nodes to try last."""
+
+    nominated: tuple[str, ...] = ()
+    failed: tuple[str, ...] = ()
 
 
 def by_steps() -> SearchBudget:
@@ -104,11 +112,16 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
     )
 
 
-def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget) -> tuple[Outcome, int]:
-    """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took."""
+def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, failed: tuple[str, ...] = ()) -> tuple[Outcome, int]:
+    """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took.
+
+    `failed` are the nodes on which its volumes could not be bound, oldest failure first.
+    """
     promise = cluster.placements.promise_of(pod.metadata.uid)
     outcome, steps = (
-        _decide(cluster, pod, budget) if promise is None else _decide_nominated(cluster, pod, promise, budget)
+        _decide(cluster, pod, budget, NodeHints(failed=failed))
+        if promise is None
+        else _decide_nominated(cluster, pod, promise, budget)
     )
     if isinstance(outcome, Assignment):
         # One step needs no statement of its own; inside an open one it is in the journal (docs/design.md).
@@ -120,7 +133,7 @@ def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: Sear
     """Decide about a nominated pod. It loses its nomination if it fits nowhere although its victims are gone."""
     node = promise.assignment.node
     with cluster.without_nomination(pod):
-        outcome, steps = _decide(cluster, pod, budget, (node,))
+        outcome, steps = _decide(cluster, pod, budget, NodeHints(nominated=(node,)))
     if not isinstance(outcome, Unschedulable):
         return outcome, steps
     if node in cluster.nodes and cluster.placements.awaits_victims(promise):
@@ -130,14 +143,14 @@ def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: Sear
     return outcome, steps
 
 
-def _decide(cluster: Cluster, pod: Pod, budget: SearchBudget, nominated: tuple[str, ...] = ()) -> tuple[Outcome, int]:
+def _decide(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
     resolved = usable_claims(cluster, pod)
     if isinstance(resolved, Refusal):
         return _waiting(pod, resolved), 0
     pod_class = class_of(cluster, pod, resolved)
     if isinstance(pod_class, Refusal):
         return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
-    return _place(cluster, pod, resolved, pod_class, budget, nominated)
+    return _place(cluster, pod, resolved, pod_class, budget, hints)
 
 
 def _place(
@@ -146,7 +159,7 @@ def _place(
     resolved: ResolvedClaims,
     pod_class: PodClass,
     budget: SearchBudget,
-    nominated: tuple[str, ...],
+    hints: NodeHints,
 ) -> tuple[Outcome, int]:
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
     evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
@@ -154,8 +167,10 @@ def _place(
     # What was found in time is not to be lost for the time that it takes to make sure of it.
     evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
-    own = nominated or (state.node.name for _, state in cluster.nodes_made_for(pod))
+    own = hints.nominated or (state.node.name for _, state in cluster.nodes_made_for(pod))
     best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
+    if hints.failed and (best is None or best in hints.failed):
+        best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
     best = best or ranking.best(cluster.changes, evaluator.evaluate)
     if best is None:
         is_late = budget.is_late()

@@ -2,8 +2,11 @@
 
 from collections.abc import Callable, Iterable
 
+from msgspec import field
+
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.failed_nodes import with_failure
 from dra_scheduling.cycle.queue import SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value
@@ -19,6 +22,7 @@ class PendingState(Value, frozen=True, kw_only=True):
 
     queue: QueueState = QueueState()
     in_flight: tuple[str, ...] = ()
+    failed_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 class PendingPods:
@@ -31,12 +35,16 @@ class PendingPods:
         self._also_forget = forget
         self.queue = SchedulingQueue(known.queue)
         self.in_flight = set(known.in_flight)
+        self.failed_nodes = dict(known.failed_nodes)
+        """By pod UID, the nodes on which a bind with volumes failed, oldest failure first."""
         self._failed: dict[ObjectKey, BindRequest] = {}
 
     @property
     def state(self) -> PendingState:
         """The state from which another one can be made, on a cluster with the same content."""
-        return PendingState(queue=self.queue.state, in_flight=tuple(sorted(self.in_flight)))
+        return PendingState(
+            queue=self.queue.state, in_flight=tuple(sorted(self.in_flight)), failed_nodes=dict(self.failed_nodes)
+        )
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""
@@ -69,6 +77,7 @@ class PendingPods:
     def forget(self, uid: str) -> None:
         """Forget a pod that is bound, or gone."""
         self.queue.forget(uid)
+        self.failed_nodes.pop(uid, None)
         self._also_forget(uid)
 
     def settle(self, outcome: Outcome | Nominated, now: float) -> None:
@@ -105,6 +114,9 @@ class PendingPods:
         request = self._failed.get(key)
         if request is not None and self._is_there(key, request.pod_uid):
             self.queue.failed(request.pod_uid, request.status.failed_attempts, _last_attempt(request, now))
+            if request.spec.volume_bindings:
+                before = self.failed_nodes.get(request.pod_uid, ())
+                self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)
 
     def _is_there(self, key: ObjectKey, uid: str) -> bool:
         pod = self._cluster.pod(key)

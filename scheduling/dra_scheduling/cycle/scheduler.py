@@ -371,7 +371,7 @@ class Scheduler:
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         promise = self.cluster.placements.promise_of(pod.metadata.uid)
         try:
-            outcome, steps = allocate(self.cluster, pod, budget)
+            outcome, steps = allocate(self.cluster, pod, budget, self._pods.failed_nodes.get(pod.metadata.uid, ()))
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this pod alone
             self.cluster.forget(pod.metadata.uid)
             self._pods.queue.failed(pod.metadata.uid, 1, now)

@@ -69,7 +69,7 @@ class BindRequestSpec(Value, frozen=True):
 class BindRequestStatus(Value, frozen=True):
     """How far the binder got. A phase counts only for the generation that it was observed at.
 
-    `Pending` is a bind that waits for its devices to be made ready; `reason` says for which.
+    `Pending` is a bind that waits for devices or volumes: `reason` says for which, `last_attempt_time` since when.
     """
 
     phase: str = ""

@@ -107,8 +107,8 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(CSINode, "storage.k8s.io/v1", "csinodes", (SCHEDULER,)),
     _kind(CSIStorageCapacity, "storage.k8s.io/v1", "csistoragecapacities", (SCHEDULER,), "namespaced"),
     _kind(VolumeAttachment, "storage.k8s.io/v1", "volumeattachments", (SCHEDULER,)),
-    _kind(PersistentVolume, "v1", "persistentvolumes", (SCHEDULER,)),
-    _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER,), "namespaced"),
+    _kind(PersistentVolume, "v1", "persistentvolumes", (SCHEDULER, BINDER)),
+    _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.

@@ -7,10 +7,12 @@ from contextlib import contextmanager
 import msgspec
 
 from dra_binder.allocations import devices_of
-from dra_binder.plan import unknown_request
-from dra_binder.ports import Account, Draw, Ports, Presence
+from dra_binder.plan import awaited_claims, unknown_request
+from dra_binder.ports import Account, Draw, Ports, Presence, WaitCause
+from dra_binding.fake_volumes import InMemoryVolumes
 from dra_binding.server import InMemoryServer, S, Stored, invalid
 from dra_kube.errors import ConflictError
+from dra_scheduling.basics.requirements import matches
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import (
     MAX_CONSUMERS_PER_CLAIM,
@@ -21,6 +23,7 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
 
 
@@ -163,7 +166,7 @@ class InMemoryBindRequests:
 class InMemoryView:
     """A cache that shows each change `lag` seconds late.
 
-    Devices are published for every node unless `presences` says otherwise; `matches` reads `matchFields` only. There
+    Devices are published for every node unless `presences` says otherwise. There
     are the accounts that have `limits`; devices draw `charges` from counters, and their shares what they consume.
     """
 
@@ -219,6 +222,15 @@ class InMemoryView:
             if (owner is not None and owner.uid == uid) or any(one.uid == uid for one in claim.status.reserved_for):
                 yield claim
 
+    def volume_claim(self, key: ObjectKey) -> PersistentVolumeClaim | None:
+        return self._find(PersistentVolumeClaim, key)
+
+    def volume(self, name: str) -> PersistentVolume | None:
+        return self._find(PersistentVolume, ObjectKey("", name))
+
+    def bind_requests_binding(self, claim: ObjectKey) -> Iterable[BindRequest]:
+        return tuple(request for request in self.all(BindRequest) if claim in awaited_claims(request))
+
     def pod(self, key: ObjectKey) -> Pod | None:
         return self._find(Pod, key)
 
@@ -226,10 +238,8 @@ class InMemoryView:
         return self._find(Node, ObjectKey("", name))
 
     def matches(self, selector: NodeSelector, node: str) -> bool:
-        return any(
-            all(node in requirement.values for requirement in term.match_fields)
-            for term in selector.node_selector_terms
-        )
+        known = self.node(node)
+        return known is not None and matches(selector, node, known.metadata.labels)
 
     def presence(self, device: DeviceID, node: str) -> Presence:
         return self.presences.get(device, Presence.REACHABLE)
@@ -329,8 +339,8 @@ class InMemoryReport:
     def bound(self, request: BindRequest, pod: Pod) -> None:
         self.events.append(("Scheduled", pod.metadata.uid, ""))
 
-    def waiting(self, request: BindRequest, pod: Pod, reason: str) -> None:
-        self.events.append(("BindingConditionsPending", pod.metadata.uid, reason))
+    def waiting(self, request: BindRequest, pod: Pod, reason: str, cause: WaitCause) -> None:
+        self.events.append((cause.value, pod.metadata.uid, reason))
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         self.events.append(("BindFailed", pod.metadata.uid, reason))
@@ -340,6 +350,7 @@ def in_memory_ports(server: InMemoryServer, view: InMemoryView, report: InMemory
     """Return all ports over one server."""
     return Ports(
         claims=InMemoryClaims(server),
+        volumes=InMemoryVolumes(server),
         pods=InMemoryPods(server),
         bind_requests=InMemoryBindRequests(server),
         view=view,

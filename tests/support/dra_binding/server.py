@@ -13,10 +13,11 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 
-Stored = ResourceClaim | Pod | BindRequest | Node
-S = TypeVar("S", ResourceClaim, Pod, BindRequest, Node)
+Stored = ResourceClaim | Pod | BindRequest | Node | PersistentVolume | PersistentVolumeClaim
+S = TypeVar("S", ResourceClaim, Pod, BindRequest, Node, PersistentVolume, PersistentVolumeClaim)
 T = TypeVar("T")
 START = datetime(2026, 1, 1, tzinfo=UTC)
 

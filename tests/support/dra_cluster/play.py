@@ -132,7 +132,7 @@ def not_carried_out(world: World, name: str) -> Iterator[str]:
         yield f"{name} is not bound to {decision['selectedNode']}: {world.request(name).get('status')}"
     for entry in decision.get("resourceClaimAllocations") or ():
         yield from _other(
-            f"{name}/{entry['name']}", entry["allocation"], _allocation(world.claim_of(name, entry["name"]))
+            f"{name}/{entry['name']}", _untimed(entry["allocation"]), _allocation(world.claim_of(name, entry["name"]))
         )
     for entry in (pod.get("spec") or {}).get("resourceClaims") or ():
         yield from _not_reserved(world.claim_of(name, entry["name"]), pod)
@@ -160,9 +160,11 @@ def _not_reserved(claim: Json, pod: Json) -> Iterator[str]:
 
 def _allocation(claim: Json) -> Json:
     """The allocation of a claim without the time at which it was made; empty if there is none."""
-    found = dict((claim.get("status") or {}).get("allocation") or {})
-    found.pop("allocationTimestamp", None)
-    return found
+    return _untimed((claim.get("status") or {}).get("allocation") or {})
+
+
+def _untimed(allocation: Json) -> Json:
+    return {field: value for field, value in allocation.items() if field != "allocationTimestamp"}
 
 
 def _priority(pod: Json, classes: Mapping[str, int]) -> tuple[int, str]:

@@ -20,6 +20,7 @@ from dra_operator.roles.binder.wakeups import ChangeHub
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 
 # Watches of different kinds do not keep step: what looks left over for a moment may be a bind that has just ended.
@@ -126,9 +127,9 @@ class Binding:
 
     def _wake(self, value: object) -> None:
         match value:
-            case BindRequest() | ResourceClaim() | Pod():
+            case BindRequest() | ResourceClaim() | Pod() | PersistentVolumeClaim():
                 self._changes.changed(value.key)
-            case Node():
+            case Node() | PersistentVolume():
                 self._changes.changed(ObjectKey("", value.name))
             case _:
                 pass

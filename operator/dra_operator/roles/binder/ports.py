@@ -1,4 +1,4 @@
-"""`dra_binder.ports` for claims, pods and BindRequests, as requests to the API server.
+"""`dra_binder.ports` for claims, volumes, pods and BindRequests, as requests to the API server.
 
 Nothing is sent that these values do not describe: objects of newer API versions hold fields that ours would drop, and a
 claim's spec and allocation cannot be changed. So a claim is replaced as a whole only where its status is still empty,
@@ -7,16 +7,25 @@ the server refuse it for another object of the same name.
 """
 
 from http import HTTPStatus
+from typing import TypeVar
 
+from dra_binder.ports import SELECTED_BY_BINDER
 from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
-from dra_operator.api_resources import BIND_REQUESTS, CLAIMS, PODS
+from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import (
+    BOUND_BY_CONTROLLER,
+    SELECTED_NODE,
+    PersistentVolume,
+    PersistentVolumeClaim,
+)
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read_as, write, write_value
 
+T = TypeVar("T", bound=KubernetesObject)
 UNREADABLE = "Unreadable"
 
 
@@ -63,6 +72,36 @@ class KubeClaims:
         return left if left.metadata.finalizers else None
 
 
+class KubeVolumes:
+    """`dra_binder.ports.PersistentVolumes`."""
+
+    __slots__ = ("_api",)
+
+    def __init__(self, api: Api) -> None:
+        self._api = api
+
+    async def get_claim(self, key: ObjectKey) -> PersistentVolumeClaim:
+        """Return the claim as the server holds it now."""
+        return await _get(self._api, PersistentVolumeClaim, key)
+
+    async def get_volume(self, name: str) -> PersistentVolume:
+        """Return the volume as the server holds it now."""
+        return await _get(self._api, PersistentVolume, ObjectKey("", name))
+
+    async def set_claim_ref(self, volume: PersistentVolume, claim: PersistentVolumeClaim | None) -> None:
+        """Reserve the volume for the claim, or for none."""
+        metadata = _version(volume)
+        if claim is None or volume.spec.claim_ref is None:
+            metadata["annotations"] = {BOUND_BY_CONTROLLER: None if claim is None else "yes"}
+        body: Json = {"metadata": metadata, "spec": {"claimRef": None if claim is None else _reference(claim)}}
+        await _patch(self._api, VOLUMES.object_path(ObjectKey("", volume.name)), body)
+
+    async def set_selected_node(self, claim: PersistentVolumeClaim, node: str | None) -> None:
+        """Ask the provisioner for a volume on the node, or withdraw the request."""
+        body: Json = {"metadata": {**_version(claim), "annotations": {SELECTED_NODE: node, SELECTED_BY_BINDER: node}}}
+        await _patch(self._api, VOLUME_CLAIMS.object_path(claim.key), body)
+
+
 class KubePods:
     """`dra_binder.ports.Pods`."""
 
@@ -73,11 +112,7 @@ class KubePods:
 
     async def get(self, key: ObjectKey) -> Pod:
         """Return the pod as the server holds it now."""
-        answer = await self._api.request("GET", PODS.object_path(key))
-        try:
-            return read_as(Pod, answer)
-        except InvalidObjectError as error:
-            raise _unreadable("pods", key, error) from error
+        return await _get(self._api, Pod, key)
 
     async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else."""
@@ -142,8 +177,22 @@ async def _patch(api: Api, path: str, body: Json) -> Json:
         raise
 
 
-def _version(claim: ResourceClaim) -> Json:
-    return {"uid": claim.metadata.uid, "resourceVersion": claim.metadata.resource_version}
+async def _get(api: Api, kind: type[T], key: ObjectKey) -> T:
+    resource = BY_KIND[kind]
+    answer = await api.request("GET", resource.object_path(key))
+    try:
+        return read_as(kind, answer)
+    except InvalidObjectError as error:
+        raise _unreadable(resource.plural, key, error) from error
+
+
+def _version(value: KubernetesObject) -> Json:
+    return {"uid": value.metadata.uid, "resourceVersion": value.metadata.resource_version}
+
+
+def _reference(claim: PersistentVolumeClaim) -> Json:
+    names = {"namespace": claim.metadata.namespace, "name": claim.metadata.name}
+    return {"apiVersion": "v1", "kind": PersistentVolumeClaim.__name__, **names, **_version(claim)}
 
 
 def _only(value: KubernetesObject) -> Json:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.binder import Binder, Ending
-from dra_binder.ports import Ports
+from dra_binder.ports import Ports, WaitCause
 from dra_binder.settings import BinderSettings
 from dra_binder.turns import Turns
 from dra_binder.undo import Leftover
@@ -18,7 +18,7 @@ from dra_operator.api.leases import Leadership
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
 from dra_operator.roles.binder.concurrency import Slot
-from dra_operator.roles.binder.ports import KubeBindRequests, KubeClaims, KubePods
+from dra_operator.roles.binder.ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
@@ -27,7 +27,6 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 SCHEDULED = "Scheduled"
-BINDING_CONDITIONS_PENDING = "BindingConditionsPending"
 
 
 # The server's word after 429: a bind that has begun is cheaper to finish than to undo.
@@ -67,10 +66,10 @@ class EventReport:
         message = f"Successfully assigned {pod.key} to {request.spec.selected_node}"
         self._tell(pod, EventType.NORMAL, SCHEDULED, message)
 
-    def waiting(self, request: BindRequest, pod: Pod, reason: str) -> None:
+    def waiting(self, request: BindRequest, pod: Pod, reason: str, cause: WaitCause) -> None:
         """Tell what has to be made ready first."""
         message = f"Binding to {request.spec.selected_node}: {reason}"
-        self._tell(pod, EventType.NORMAL, BINDING_CONDITIONS_PENDING, message)
+        self._tell(pod, EventType.NORMAL, cause.value, message)
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         """Tell why the pod is not on its node."""
@@ -124,6 +123,7 @@ class BinderRole:
             patient = RetryingApi(api, PATIENCE, slot.sleep)
             return Ports(
                 claims=KubeClaims(patient),
+                volumes=KubeVolumes(patient),
                 pods=KubePods(patient),
                 bind_requests=KubeBindRequests(patient),
                 view=view,

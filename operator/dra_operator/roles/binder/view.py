@@ -4,6 +4,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 
 from dra_binder.allocations import consumer_keys, devices_of
+from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
 from dra_operator.roles.binder.rivals import Rivals
 from dra_operator.watch.cache import Cache
@@ -18,6 +19,7 @@ from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
+from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject
@@ -93,6 +95,7 @@ class ClusterView:
         self._claims_by_pod: InvertedIndex[str] = InvertedIndex()
         self._requests_by_device: InvertedIndex[DeviceID] = InvertedIndex()
         self._requests_by_pod: InvertedIndex[str] = InvertedIndex()
+        self._requests_by_volume_claim: InvertedIndex[ObjectKey] = InvertedIndex()
         self._unjudged: dict[ObjectKey, float] = {}
         self._contended: dict[PoolKey, float] = {}
         # Pods of ours that went: their claims outlive them for a while, and are no sign of another scheduler.
@@ -108,6 +111,7 @@ class ClusterView:
             case BindRequest():
                 self._requests_by_device.set(value.key, _asked_for(value))
                 self._requests_by_pod.set(value.key, (value.pod_uid,))
+                self._requests_by_volume_claim.set(value.key, awaited_claims(value))
             case ResourceSlice():
                 self._pools.apply(value)
             case Node():
@@ -125,6 +129,7 @@ class ClusterView:
             case BindRequest():
                 self._requests_by_device.set(value.key, ())
                 self._requests_by_pod.set(value.key, ())
+                self._requests_by_volume_claim.set(value.key, ())
             case ResourceSlice():
                 self._pools.remove(value.metadata.name)
             case Node():
@@ -186,6 +191,18 @@ class ClusterView:
     def pods_of_claim(self, key: ObjectKey) -> frozenset[str]:
         """Return the UIDs of the pods that control the claim or are in its reservedFor."""
         return self._claims_by_pod.terms(key)
+
+    def volume_claim(self, key: ObjectKey) -> PersistentVolumeClaim | None:
+        """Return the PersistentVolumeClaim."""
+        return self._cache.get(PersistentVolumeClaim, key)
+
+    def volume(self, name: str) -> PersistentVolume | None:
+        """Return the PersistentVolume."""
+        return self._cache.get(PersistentVolume, ObjectKey("", name))
+
+    def bind_requests_binding(self, claim: ObjectKey) -> Iterator[BindRequest]:
+        """Return the BindRequests that name the PersistentVolumeClaim and have neither succeeded nor failed."""
+        return self._requests_in(self._requests_by_volume_claim, claim)
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name, whatever its UID."""

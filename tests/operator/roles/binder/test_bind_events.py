@@ -1,5 +1,6 @@
 import pytest
 
+from dra_binder.ports import WaitCause
 from dra_builders.values import pod
 from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
@@ -27,7 +28,7 @@ async def test_a_pod_is_told_how_its_bind_goes(ending: str, said: tuple[str, str
         case "bound":
             report.bound(request, pod("p"))
         case "waiting":
-            report.waiting(request, pod("p"), "why")
+            report.waiting(request, pod("p"), "why", WaitCause.DEVICES)
         case _:
             report.failed(request, pod("p"), "why")
     await run_briefly(recorder.run())
