@@ -4,7 +4,7 @@ shows: a pod with a binding rule that this release cannot keep is refused, not p
 pending:
   apart: {message: podAntiAffinity}
   spread: {message: topology spread}
-  stored: {message: PersistentVolumeClaim}
+  stored: {message: persistentvolumeclaim "data" not found}
 ---
 apiVersion: v1
 kind: Node

@@ -24,13 +24,15 @@ class ClusterEvent(IntFlag):
     CLASSES = auto()
     """A DeviceClass came, changed or went."""
     CLAIMS = auto()
-    """A ResourceClaim came, changed or went."""
+    """A ResourceClaim or PersistentVolumeClaim came, changed or went."""
     POD = auto()
     """The pod itself changed."""
     SUPPLY = auto()
     """A NodePool, InstanceType, DaemonSet or NodeClaim came, changed or went: another node could be made."""
     DOMAINS = auto()
     """A placed pod came, changed or went, and by that a group of nodes opened to pods that were kept out of it."""
+    VOLUMES = auto()
+    """A storage object other than a claim changed, or a volume, capacity or attachment became free."""
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

@@ -34,6 +34,7 @@ FORMER_NAMES = {
     "failure-domain.beta.kubernetes.io/zone": "topology.kubernetes.io/zone",
 }
 MOST_DIGITS = 19
+SHOWN_AFFINITY = 160
 
 
 class Requirement(msgspec.Struct, frozen=True, kw_only=True):
@@ -235,6 +236,21 @@ def whole_number(text: str) -> int | None:
         return None
     number = int(digits.lstrip("0") or "0") * (-1 if text.startswith("-") else 1)
     return number if -(2**63) <= number < 2**63 else None
+
+
+def terms_text(terms: Iterable[NodeSelectorTerm]) -> str:
+    """Return alternative terms for a message, shortened if they are long."""
+    text = " or ".join(_term_text(term) for term in terms) or "without terms"
+    return text if len(text) <= SHOWN_AFFINITY else f"{text[:SHOWN_AFFINITY]}..."
+
+
+def _term_text(term: NodeSelectorTerm) -> str:
+    requirements = (*term.match_expressions, *term.match_fields)
+    return " and ".join(_requirement_text(requirement) for requirement in requirements) or "empty term"
+
+
+def _requirement_text(requirement: NodeSelectorRequirement) -> str:
+    return " ".join(filter(None, (requirement.key, requirement.operator, ",".join(requirement.values))))
 
 
 def _bounded(written: NodeSelectorRequirement | LabelRequirement) -> Requirement:

@@ -40,7 +40,8 @@ from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.domains import NodeLabels
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.wire import KubernetesObject
+from dra_scheduling.volumes.volume_book import VolumeBook
+from dra_scheduling.wire import KubernetesObject, key_of
 
 DEFAULT_SCHEDULER_NAME = "dra-scheduler"
 NO_LABELS: Mapping[str, str] = {}
@@ -74,9 +75,10 @@ class Cluster:
         self._by_machine: dict[str, set[str]] = {}
         self.namespaces: dict[str, Namespace] = {}
         self.claims = ClaimBook(self.ledger, self.pools, self.changes)
-        self.placements = Commitments(self.nodes, self.claims, self.changes)
+        self.volumes = VolumeBook(self.changes)
+        self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use)
         self._labels = NodeLabels(self.nodes)
-        view = IndexedCluster(rules, self.placements.indexes, self._labels, self.changes)
+        view = IndexedCluster(rules, self.placements.indexes, self._labels, self.changes, self.volumes)
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.inventory = Inventory(features, node_class_groups)
@@ -97,7 +99,11 @@ class Cluster:
             case NodePool() | NodeClaim() | InstanceType() | DaemonSet() | ResourceClaimTemplate():
                 return self.inventory.apply(value)
             case _:
-                return ClusterEvent.NOTHING if isinstance(value, StorageObject) else self._apply_offer(value)
+                return (
+                    self.volumes.set_object(type(value), key_of(value), value)
+                    if isinstance(value, StorageObject)
+                    else self._apply_offer(value)
+                )
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
@@ -114,6 +120,8 @@ class Cluster:
         removal = removals.get(kind)
         if removal is not None:
             return removal(key)
+        if issubclass(kind, StorageObject):
+            return self.volumes.set_object(kind, key, None)
         if kind is PodDisruptionBudget:
             self.budgets.pop(key, None)
         return self.inventory.remove(kind, key)
@@ -208,7 +216,8 @@ class Cluster:
             state.update(node)
         self.pools.forget_node(node.name)
         self.changes.changed(node.name)
-        return ClusterEvent.NODE | self._relabelled(node.name, before, node.metadata.labels)
+        change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
+        return change | self._relabelled(node.name, before, node.metadata.labels)
 
     def _remove_node(self, key: ObjectKey) -> ClusterEvent:
         state = self.nodes.pop(key.name, None)
@@ -217,7 +226,8 @@ class Cluster:
             self.placements.let_go(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
-            return self._relabelled(key.name, state.node.metadata.labels, NO_LABELS)
+            change = self.volumes.set_node(key.name, None)
+            return change | self._relabelled(key.name, state.node.metadata.labels, NO_LABELS)
         return ClusterEvent.NOTHING
 
     def _relabelled(self, name: str, before: Mapping[str, str], now: Mapping[str, str]) -> ClusterEvent:

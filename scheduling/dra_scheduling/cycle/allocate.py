@@ -39,12 +39,14 @@ from dra_scheduling.state.assignments import (
     Unschedulable,
     Waiting,
 )
+from dra_scheduling.volumes.pod_volumes import with_claim_names
+from dra_scheduling.volumes.volume_matching import find_bindings
 
 POD_STEPS = 5 * DEFAULT_BUDGET
 """Search steps for one pod over all nodes; a node that looks like one that was searched costs none."""
 NewBudget = Callable[[], SearchBudget]
 """Called when a pod's turn comes."""
-RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES
+RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.VOLUMES
 """What the end of a pod, or of a nomination, may free."""
 SELECTED_NODE_LABEL = "selected-node"
 REGULAR = "Regular"
@@ -182,7 +184,7 @@ def _place(
         msg = f"node {best} was found to fit {pod.key} and then refused it"
         raise TypeError(msg)
     assignment = _with_node_resources(cluster, _assignment(pod, best, resolved, placement))
-    return assignment, evaluator.steps
+    return _with_volumes(cluster, assignment), evaluator.steps
 
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
@@ -216,6 +218,18 @@ def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment
         msg = f"node {assignment.node} was found to fit {assignment.pod.key}, and then: {of_node.message}"
         raise TypeError(msg)
     return msgspec.structs.replace(assignment, of_node=of_node)
+
+
+def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
+    """Return the assignment with a volume for each unbound claim of its pod."""
+    pod, node = assignment.pod, assignment.node
+    if not pod.has_storage:
+        return assignment
+    bindings = find_bindings(cluster.volumes, pod, node, cluster.nodes[node].node.metadata.labels)
+    if isinstance(bindings, Refusal):
+        msg = f"node {node} was found to fit {pod.key}, and then: {bindings.message}"
+        raise TypeError(msg)
+    return msgspec.structs.replace(assignment, volumes=bindings)
 
 
 def _claim_allocations(
@@ -266,8 +280,10 @@ def _nowhere(
         refusal = over_limit_everywhere(pod, offers, cluster.classes)
         if refusal is not None:
             return _refused(pod, refusal, more)
-    message = one_line(summary.folded, summary.nodes)
-    return Unschedulable(pod=pod, message=message, reasons=summary.folded, wake=wake | ClusterEvent.POD)
+    reasons = with_claim_names(cluster.volumes, pod, summary.folded)
+    return Unschedulable(
+        pod=pod, message=one_line(reasons, summary.nodes), reasons=reasons, wake=wake | ClusterEvent.POD
+    )
 
 
 def _refused(pod: Pod, refusal: Refusal, more: ClusterEvent) -> Unschedulable:

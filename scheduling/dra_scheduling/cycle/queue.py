@@ -17,6 +17,7 @@ from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntrySta
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod, Turn, claim_keys
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget
 
@@ -31,6 +32,7 @@ RETRY_INTERVAL = 1.0
 NOMINATED_INTERVAL = 5.0
 
 K = TypeVar("K")
+Claim = ResourceClaim | PersistentVolumeClaim
 
 
 def backoff(failures: int) -> float:
@@ -113,13 +115,13 @@ class SchedulingQueue:
         self.withdraw(uid)
         self._failures.pop(uid, None)
 
-    def wake(self, change: ClusterEvent, now: float, *claim: ResourceClaim) -> None:
+    def wake(self, change: ClusterEvent, now: float, *states: object) -> None:
         """Make the pods ready that a change of these kinds could help, at once or in a moment.
 
-        Where it is a claim that changed, `claim` is how it was and how it is: then `ClusterEvent.CLAIMS` is for the
+        `states` are the changed object as it was and as it is. If that is a claim, `ClusterEvent.CLAIMS` is for the
         pods that name it, for the one whose special claim it is, and for no others.
         """
-        if claim and change & ClusterEvent.CLAIMS:
+        if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
                 self._let_try(uid, self._entries[uid], now)
@@ -160,7 +162,7 @@ class SchedulingQueue:
         entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
         pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
         self._enter(uid, entry, EntryState.WAITING)
-        entry.claims = tuple(sorted(set(claim_keys(entry.pod).values()))) if entry.wake & ClusterEvent.CLAIMS else ()
+        entry.claims = _claims_of(entry.pod) if entry.wake & ClusterEvent.CLAIMS else ()
         entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(entry.node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
@@ -244,10 +246,10 @@ class SchedulingQueue:
             if self._is_current(ticket, uid):
                 self._make_ready(uid, self._entries[uid], now)
 
-    def _concerned_by(self, claim: ResourceClaim) -> Iterator[str]:
+    def _concerned_by(self, claim: Claim) -> Iterator[str]:
         """Yield the pods that wait for a change of this claim: by its name, or as the owner of a special claim."""
         yield from self._by_claim.get(claim.key, ())
-        owner = special_owner(claim)
+        owner = special_owner(claim) if isinstance(claim, ResourceClaim) else ""
         entry = self._entries.get(owner)
         if entry is not None and entry.state is EntryState.WAITING and entry.wake & ClusterEvent.CLAIMS:
             yield owner
@@ -304,6 +306,11 @@ class SchedulingQueue:
     def _is_current(self, ticket: int, uid: str) -> bool:
         entry = self._entries.get(uid)
         return entry is not None and entry.ticket == ticket
+
+
+def _claims_of(pod: Pod) -> tuple[ObjectKey, ...]:
+    """Return the pod's claims of both kinds. A claim of the other kind with the same name costs one needless try."""
+    return tuple(sorted({*claim_keys(pod).values(), *(one.key for one in volume_claims(pod))}))
 
 
 def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:

@@ -263,7 +263,7 @@ class Scheduler:
             for name in self._provisioner.changed(value, change, now):
                 self._pods.queue.wake_nominated(name, now)
         self._retry(self._vanished.changed(value), now)
-        self._pods.queue.wake(change, now, *(each for each in (known, value) if isinstance(each, ResourceClaim)))
+        self._pods.queue.wake(change, now, known, value)
 
     def _let_in(self, now: float) -> None:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""

@@ -35,6 +35,8 @@ class TerminatingPods:
         """Take note that a pod on a node is being deleted from now on."""
         node = pod.spec.node_name
         change = ClusterEvent.ROOM | (ClusterEvent.DEVICES if pod.has_claims else ClusterEvent.NOTHING)
+        if pod.has_storage:
+            change |= ClusterEvent.VOLUMES
         self._changes[node] = self._changes.get(node, ClusterEvent.NOTHING) | change
 
     def next_time(self) -> float | None:

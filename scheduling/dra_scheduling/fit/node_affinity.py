@@ -4,14 +4,12 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.basics.requirements import term_matches, terms_text
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
-
-SHOWN_AFFINITY = 160
 
 
 class NodeSelectorRule(Rule[Mapping[str, str]]):
@@ -69,7 +67,9 @@ class NodeAffinityRule(Rule[NodeSelector]):
         """Return the refusal of a node that no term matches."""
         if any(map(host.meets, prepared.node_selector_terms)):
             return None
-        return refused("NodeAffinityMismatch", f"outside of required node affinity ({_described(prepared)})")
+        return refused(
+            "NodeAffinityMismatch", f"outside of required node affinity ({terms_text(prepared.node_selector_terms)})"
+        )
 
     def score(self, wanted: Wanted, _: RuleView) -> RuleScore | None:
         """Return a score by the preferred node affinity, None if the pods have none."""
@@ -87,17 +87,3 @@ def preferred_weight(pod: Pod, node: Node) -> int:
 
 def _pairs(labels: Mapping[str, str]) -> str:
     return ",".join(f"{key}={labels[key]}" for key in sorted(labels))
-
-
-def _described(selector: NodeSelector) -> str:
-    text = " or ".join(_term_text(term) for term in selector.node_selector_terms) or "without terms"
-    return text if len(text) <= SHOWN_AFFINITY else f"{text[:SHOWN_AFFINITY]}..."
-
-
-def _term_text(term: NodeSelectorTerm) -> str:
-    requirements = (*term.match_expressions, *term.match_fields)
-    return " and ".join(_requirement_text(requirement) for requirement in requirements) or "empty term"
-
-
-def _requirement_text(requirement: NodeSelectorRequirement) -> str:
-    return " ".join(filter(None, (requirement.key, requirement.operator, ",".join(requirement.values))))

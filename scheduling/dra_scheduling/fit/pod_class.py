@@ -68,6 +68,7 @@ class PodClass:
         "has_devices",
         "has_preferences",
         "needs",
+        "only_nodes",
         "plain_checks",
         "pod",
         "ports",
@@ -108,7 +109,8 @@ class PodClass:
         """Whether a rule may give different scores to ready nodes without taints."""
         self.profile = rulebook.profile.with_scores({rule.name: score for rule, score in scores.items()})
         domains = [one for check in self.checks if (one := check.domains) is not None]
-        self.ranking = Ranking(domains, self.profile.order())
+        self.only_nodes = next(filter(None, (rule.only_nodes(prepared) for rule, prepared in self.checks)), None)
+        self.ranking = Ranking(domains, self.profile.order(), self.only_nodes)
 
     def apart(self) -> "PodClass":
         """Return the same class without the answers that are kept for it."""
@@ -155,7 +157,8 @@ class PodClassCache:
             parsed.append(claim)
         pod_class = PodClass(pod, resolved, tuple(parsed), self._queries, self._rulebook)
         # A refused class is prepared again each time: what the rule waits for may have arrived.
-        if pod_class.refusal is None:
+        # One for a few nodes is cheap to evaluate, and there may be as many of them as there are nodes.
+        if pod_class.refusal is None and pod_class.only_nodes is None:
             self._pod_classes[key] = pod_class
             self._make_room()
         return pod_class

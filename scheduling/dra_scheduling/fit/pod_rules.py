@@ -44,9 +44,6 @@ def unsupported_refusal(pod: Pod) -> Refusal | None:
         return _unsupported("required pod anti-affinity", "spec.affinity.podAntiAffinity")
     if any(rule.when_unsatisfiable == HARD_SPREAD for rule in spec.topology_spread_constraints):
         return _unsupported("topology spread with DoNotSchedule", "spec.topologySpreadConstraints")
-    for volume in spec.volumes:
-        if volume.persistent_volume_claim is not None or volume.ephemeral is not None:
-            return _unsupported("a volume with a PersistentVolumeClaim", f"spec.volumes, {volume.name}")
     return None
 
 

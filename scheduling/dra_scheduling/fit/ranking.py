@@ -7,7 +7,7 @@ What nodes said of a trial is taken back with it: a ranking notes what it forget
 """
 
 import heapq
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import final
 
 import msgspec
@@ -57,6 +57,13 @@ class Summary(msgspec.Struct, frozen=True):
     is_unknown: bool
 
 
+class OnlyNodes(msgspec.Struct, frozen=True):
+    """The only nodes that are worth evaluating for a pod class, and the refusal of all others."""
+
+    names: tuple[str, ...]
+    refusal: Refusal
+
+
 class Ranking:
     """Summary of all nodes on one pod class, with a heap of those that fit."""
 
@@ -67,6 +74,8 @@ class Ranking:
         "_fits",
         "_heap",
         "_journal",
+        "_node_count",
+        "_only",
         "_order",
         "_postponed",
         "_refusals",
@@ -75,10 +84,14 @@ class Ranking:
         "_tried",
     )
 
-    def __init__(self, domains: Sequence[Domains] = (), order: ScoreOrder = AS_THEY_ARE) -> None:
+    def __init__(
+        self, domains: Sequence[Domains] = (), order: ScoreOrder = AS_THEY_ARE, only: OnlyNodes | None = None
+    ) -> None:
         """`domains` are the groups of nodes that verdicts go by, besides what they read of the node itself."""
         self._domains = domains
         self._order = order
+        self._only = only
+        self._node_count = 0
         self._domains_cursor = 0
         self._cursor = -1
         self._takes = -1
@@ -95,9 +108,11 @@ class Ranking:
         """The number of nodes whose verdicts are kept."""
         return len(self._fits) + len(self._refusals)
 
-    def refresh(self, nodes: Iterable[str], changes: ChangeLog, evaluate: Evaluate) -> None:
+    def refresh(self, nodes: Collection[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         """Look again at nodes that changed since the last refresh or were put off then; `nodes` are all there are."""
         changed = changes.since(self._cursor)
+        if self._only is not None:
+            self._node_count, nodes = len(nodes), self._only.names
         self._heed_trial(changes)
         if changed is Everything.EVERYTHING:
             self._evaluate_all(nodes, changes, evaluate)
@@ -155,6 +170,8 @@ class Ranking:
 
     def may_be_changed(self, node: str, change: ClusterEvent) -> bool:
         """Whether a change of these kinds could make the node take the pod class; so it may where nothing is known."""
+        if self._only is not None and node not in self._only.names:
+            return False
         verdict = self._refusals.get(node)
         return verdict is None or bool(verdict.refusal.wake & change)
 
@@ -163,6 +180,8 @@ class Ranking:
         if self._summary is None:
             said = self._refusals.values()
             refusals = [verdict.refusal for verdict in said]
+            if self._only is not None:
+                refusals += [self._only.refusal] * (self._node_count - len(self))
             wake = ClusterEvent.NODE
             # Nodes that look the same share their refusal.
             for refusal in {id(each): each for each in refusals}.values():

@@ -16,12 +16,14 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
+from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.domains import Domains
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.pod_indexes import PodIndex
+from dra_scheduling.volumes.volume_book import VolumeBook
 
 Prepared = TypeVar("Prepared")
 """What a rule found out once for a class of pods."""
@@ -57,6 +59,10 @@ class Wanted(Protocol):
 
 class RuleView(Protocol):
     """What rules that look across nodes read of the cluster."""
+
+    @property
+    def volumes(self) -> VolumeBook:
+        """The storage objects, and what placed pods take of them."""
 
     @property
     def without_nominated(self) -> "RuleView | None":
@@ -111,6 +117,10 @@ class Rule(Generic[Prepared]):
 
     def domains(self, prepared: Prepared) -> Domains | None:  # noqa: ARG002 - most rules look at one node
         """Return the groups of nodes that the answer goes by, None where it goes by the node itself."""
+        return None
+
+    def only_nodes(self, prepared: Prepared) -> OnlyNodes | None:  # noqa: ARG002 - most rules cannot tell
+        """Return the few nodes that can pass `filter` at all, None if it may be any (PreFilterResult)."""
         return None
 
     def filter(self, prepared: Prepared, host: Host) -> Refusal | None:

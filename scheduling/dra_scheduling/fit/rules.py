@@ -19,17 +19,22 @@ from dra_scheduling.fit.node_name import NodeName
 from dra_scheduling.fit.node_ports import NodePorts
 from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedulable
+from dra_scheduling.fit.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
 from dra_scheduling.fit.pod_rules import UnsupportedFields
 from dra_scheduling.fit.rule import Check, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.fit.taint_toleration import TaintToleration
+from dra_scheduling.fit.volume_binding import VolumeBindingRule
+from dra_scheduling.fit.volume_restrictions import VolumeRestrictions
+from dra_scheduling.fit.volume_zone import VolumeZone
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.domains import Domains, NodeLabels
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.pod_indexes import Layer, PodIndex, PodIndexes
+from dra_scheduling.volumes.volume_book import VolumeBook
 
 NODE_RULES: tuple[Rule[Any], ...] = (
     NodeInitialized(),
@@ -45,6 +50,10 @@ RULES: tuple[Rule[Any], ...] = (
     *NODE_RULES,
     AllocatedClaims(),
     NodePorts(),
+    VolumeRestrictions(),
+    NodeVolumeLimits(),
+    VolumeBindingRule(),
+    VolumeZone(),
     ExtendedResources(),
     NodeResourcesFit(),
     DevicePluginMigration(),
@@ -83,7 +92,7 @@ class BareNode(msgspec.Struct):
 class IndexedCluster:
     """The view of a cluster that rules have; each of them has one index of its pods there."""
 
-    __slots__ = ("_changes", "_indexes", "_labels", "_layer", "_pods", "without_nominated")
+    __slots__ = ("_changes", "_indexes", "_labels", "_layer", "_pods", "volumes", "without_nominated")
 
     def __init__(
         self,
@@ -91,16 +100,18 @@ class IndexedCluster:
         pods: PodIndexes,
         labels: NodeLabels,
         changes: ChangeLog,
+        volumes: VolumeBook,
         layer: Layer = Layer.WITH_NOMINATED,
     ) -> None:
         self._pods, self._labels, self._changes = pods, labels, changes
         self._indexes: dict[str, PodIndex | None] = {}
         self._layer = layer
+        self.volumes = volumes
         self.without_nominated: IndexedCluster | None = None
         if layer is Layer.WITH_NOMINATED:
             # What a monotone rule takes with more pods it takes with fewer.
             twice = tuple(rule for rule in rules if not rule.monotone)
-            self.without_nominated = IndexedCluster(twice, pods, labels, changes, Layer.WITHOUT_NOMINATED)
+            self.without_nominated = IndexedCluster(twice, pods, labels, changes, volumes, Layer.WITHOUT_NOMINATED)
         for rule in rules:
             self.index_of(rule)
 
@@ -120,7 +131,7 @@ class IndexedCluster:
 def empty_view() -> IndexedCluster:
     """Return the view of a cluster without nodes and pods."""
     changes = ChangeLog()
-    return IndexedCluster((), PodIndexes(changes), NodeLabels({}), changes)
+    return IndexedCluster((), PodIndexes(changes), NodeLabels({}), changes, VolumeBook(changes))
 
 
 EMPTY_VIEW = empty_view()

@@ -46,12 +46,12 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
 
     count: Term
     weight: int
-    normalization: Normalization = Normalization()
+    normalization: Normalization | None = Normalization()
 
     def as_tier(self) -> Term:
         """Return the count as a term whose smallest value is the best."""
         count = self.count
-        return count if self.normalization.is_reversed else lambda node: -count(node)
+        return count if self.normalization is not None and self.normalization.is_reversed else lambda node: -count(node)
 
 
 class ScoreOrder(Protocol):

@@ -229,6 +229,11 @@ class Pod(Value, frozen=True):
         return bool(self.spec.resource_claims or self.status.extended_resource_claim_status)
 
     @property
+    def has_storage(self) -> bool:
+        """Whether it has a volume that matters for scheduling; ConfigMaps, Secrets and the like do not."""
+        return any(volume != Volume(volume.name) for volume in self.spec.volumes) if self.spec.volumes else False
+
+    @property
     def rank(self) -> Rank:
         """The place among pods that wait: higher priority first, then the older one, then by name."""
         return (-self.spec.priority, self.metadata.creation_timestamp, self.metadata.namespace, self.metadata.name)

@@ -96,6 +96,12 @@ class CSIStorageCapacity(Value, frozen=True):
         """Namespace and name."""
         return ObjectKey(self.metadata.namespace, self.metadata.name)
 
+    @property
+    def largest_volume(self) -> int:
+        """The size in bytes of the largest volume that can be provisioned; 0 if none is reported."""
+        limit = self.capacity if self.maximum_volume_size is None else self.maximum_volume_size
+        return 0 if limit is None else limit.ceil_value()
+
 
 class VolumeAttachmentSource(Value, frozen=True):
     """The attached volume; the name is empty for an inline one."""

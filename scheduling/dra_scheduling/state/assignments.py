@@ -1,5 +1,7 @@
 """What a scheduling cycle decides. Different ends have different types, and nothing here was written anywhere yet."""
 
+from collections.abc import Mapping
+
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
@@ -22,6 +24,18 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     extended: ExtendedResourceClaimAllocation | None = None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
     volumes: tuple[VolumeBinding, ...] = ()
+
+
+class VolumeUse(msgspec.Struct, frozen=True):
+    """A pod has its volumes on a node, and `bindings` for its unbound claims.
+
+    For a node that is only planned, `planned_labels` are those that it is certain to have.
+    """
+
+    pod: Pod
+    node: str
+    bindings: tuple[VolumeBinding, ...] = ()
+    planned_labels: Mapping[str, str] | None = None
 
 
 class Promise(msgspec.Struct, frozen=True, kw_only=True):

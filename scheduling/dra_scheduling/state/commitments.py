@@ -7,6 +7,8 @@ nothing is free in between.
 A nominated pod takes room and devices in the same way, but stays pending. Every change of a plan is in the journal.
 """
 
+from collections.abc import Callable
+
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -15,25 +17,28 @@ from dra_scheduling.model.bindrequests import (
     BindRequest,
     ExtendedResourceClaimAllocation,
     ResourceClaimAllocation,
+    VolumeBinding,
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_key
-from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook, Intent
 from dra_scheduling.state.node_state import NodeState, PodCharge, charge_of
 from dra_scheduling.state.pod_indexes import PlacedPod, PodIndexes
 
 SPECIAL_ENTRY = "<extended-resources>"
+UseVolumes = Callable[[ObjectKey, VolumeUse | None], ClusterEvent]
 
 
 class Commitment(msgspec.Struct, frozen=True):
-    """What one pod takes: room on a node, and devices through the claims that get them."""
+    """What one pod takes: room on a node, devices through the claims that get them, and volumes."""
 
     pod_uid: str
     node: str
     charge: PodCharge
     intents: tuple[Intent, ...]
+    volumes: tuple[VolumeBinding, ...]
     is_nominated: bool = False
 
 
@@ -65,11 +70,15 @@ class Commitments:
         "_plans",
         "_pod_of",
         "_requests",
+        "_use_volumes",
         "indexes",
         "pods",
     )
 
-    def __init__(self, nodes: dict[str, NodeState], claims: ClaimBook, changes: ChangeLog) -> None:
+    def __init__(
+        self, nodes: dict[str, NodeState], claims: ClaimBook, changes: ChangeLog, use_volumes: UseVolumes
+    ) -> None:
+        self._use_volumes = use_volumes
         self.pods: dict[ObjectKey, Pod] = {}
         self.indexes = PodIndexes(changes)
         self._nodes = nodes
@@ -252,6 +261,10 @@ class Commitments:
         else:
             change = ClusterEvent.NOTHING
             del self._commitments[key]
+        pod = self.pods.get(key)
+        change |= self._use_volumes(
+            key, VolumeUse(pod, now.node, now.volumes) if now and pod and pod.has_storage else None
+        )
         return change | self._replace_charge(before, now) | self._withdraw_old(before, now)
 
     def _replace_charge(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:
@@ -285,6 +298,7 @@ class Commitments:
         plan, requests = self._plans.get(pod.metadata.uid), self.living(pod)
         node = pod.spec.node_name
         intents: tuple[Intent, ...] = ()
+        volumes: tuple[VolumeBinding, ...] = ()
         of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
         # A decision for the pod's node knows better than the status, which may be left over from an earlier attempt.
         status = pod.status.extended_resource_claim_status
@@ -299,14 +313,18 @@ class Commitments:
             node = node or plan.assignment.node
             mappings = _mappings(plan.assignment.extended) if node == plan.assignment.node else mappings
             intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
+            volumes = plan.assignment.volumes
             requests = [request for request in requests if request.key != key]
         for request in requests:
             spec = request.spec
             node = node or spec.selected_node
             of_claims = of_claims or spec.node_allocatable_resource_claim_statuses
+            volumes += spec.volume_bindings
             said = _intents(pod, spec.resource_claim_allocations, spec.extended_resource_claim_allocation)
             intents += tuple(_told_apart(intent, request) for intent in said) if intents else said
-        return Commitment(pod.metadata.uid, node, charge_of(pod, of_claims, mappings), intents) if node else None
+        return (
+            Commitment(pod.metadata.uid, node, charge_of(pod, of_claims, mappings), intents, volumes) if node else None
+        )
 
     def living(self, pod: Pod) -> list[BindRequest]:
         """Return the BindRequests that may be carried out for the pod; ours, which has the pod's name, comes first.
@@ -322,7 +340,7 @@ def _nominated(pod: Pod, assignment: Assignment) -> Commitment:
     intents = tuple(one._replace(is_promised=True) for one in _intents(pod, assignment.claims, assignment.extended))
     # What serves its extended resources is decided when it is placed.
     charge = msgspec.structs.replace(charge_of(pod, assignment.of_node), from_plugin=())
-    return Commitment(pod.metadata.uid, assignment.node, charge, intents, is_nominated=True)
+    return Commitment(pod.metadata.uid, assignment.node, charge, intents, assignment.volumes, is_nominated=True)
 
 
 def _mappings(extended: ExtendedResourceClaimAllocation | None) -> tuple[ContainerExtendedResourceRequest, ...]:

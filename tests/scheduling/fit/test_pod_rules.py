@@ -42,8 +42,6 @@ def test_a_pod_without_gates_waits_for_none() -> None:
             {"topologySpreadConstraints": [{"topologyKey": "zone", "whenUnsatisfiable": "DoNotSchedule"}]},
             "topology spread with DoNotSchedule",
         ),
-        ({"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}]}, "PersistentVolumeClaim"),
-        ({"volumes": [{"name": "v", "ephemeral": {"volumeClaimTemplate": {}}}]}, "PersistentVolumeClaim"),
     ],
 )
 def test_a_binding_rule_that_is_not_supported_is_refused_by_name(content: dict[str, object], rule: str) -> None:

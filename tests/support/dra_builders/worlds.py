@@ -21,6 +21,7 @@ from dra_builders.shorthand import (
     taint,
     toleration,
 )
+from dra_builders.storage import STORAGE_MAKERS, pod_volume
 from dra_scheduling.model.instancetypes import NODE_CLASS_LABEL
 from dra_scheduling.model.namespaces import ADMIN_ACCESS_LABEL
 from dra_scheduling.wire import write
@@ -246,6 +247,7 @@ def pod_spec(said: Json) -> Json:
         "tolerations": [toleration(each) for each in said.get("tolerates", [])],
         "containers": [merged(container, said.get("container", {}))],
         "resourceClaims": claims,
+        "volumes": [pod_volume(each) for each in said.get("volumes", [])],
     }
 
 
@@ -314,6 +316,7 @@ MAKERS = {
     "devicetaints": taint_rule,
     "nodes": node,
     "nodeclaims": node_claim,
+    **STORAGE_MAKERS,
 }
 WORDS = frozenset({*MAKERS, "classes", "objects", "slices", "claims", "pods"})
 

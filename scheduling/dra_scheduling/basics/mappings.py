@@ -1,0 +1,35 @@
+"""Updates of dictionaries that leave no empty entries behind, so that an index is only as large as its content."""
+
+from collections.abc import Hashable
+from typing import TypeVar
+
+Key = TypeVar("Key", bound=Hashable)
+Member = TypeVar("Member", bound=Hashable)
+Item = TypeVar("Item")
+
+
+def exchange(items: dict[Key, Item], key: Key, item: Item | None) -> Item | None:
+    """Store the item, or with None remove the key; return the previous item."""
+    before = items.get(key)
+    if item is None:
+        items.pop(key, None)
+    else:
+        items[key] = item
+    return before
+
+
+def add_count(counts: dict[Key, int], key: Key, step: int) -> None:
+    """Add to a count, and remove it at zero."""
+    exchange(counts, key, counts.get(key, 0) + step or None)
+
+
+def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | None, now: Key | None) -> None:
+    """Move a member from one group to another. None and empty keys stand for no group."""
+    if before == now:
+        return
+    if before:
+        groups[before].remove(member)
+        if not groups[before]:
+            del groups[before]
+    if now:
+        groups.setdefault(now, set()).add(member)

@@ -1,0 +1,140 @@
+"""What one StorageClass has to give, by topology segment: available PersistentVolumes and capacity to provision.
+
+Cached verdicts stay right in one of two ways. With few segments (zones), what each offers to a pod is part of the
+pod's signature, so a change that leaves the offer the same costs nothing. With many segments (nodes or racks) that
+would be too long, and a change is logged for the nodes of its segment instead.
+"""
+
+from bisect import bisect_left, insort
+from collections.abc import Iterator
+
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import PersistentVolume
+from dra_scheduling.model.storage import CSIStorageCapacity
+from dra_scheduling.state.change_log import ChangeLog
+from dra_scheduling.volumes.volume_topology import (
+    Access,
+    AccessingNodes,
+    Labels,
+    anchors,
+    is_accessible,
+    selector_access,
+    volume_access,
+)
+
+FEW_SEGMENTS = 16
+UNANCHORED = (("", ""),)
+"""The index key of segments that have to be tested for every node."""
+
+
+class Segment:
+    """The storage of a class that the same nodes can access."""
+
+    __slots__ = ("access", "capacities", "name", "reserved", "volumes")
+
+    def __init__(self, access: Access, reserved: int) -> None:
+        self.access = access
+        self.name = repr(access)
+        """Identifies and orders segments, whatever order they were created in."""
+        self.volumes: list[tuple[int, str, PersistentVolume]] = []
+        """Size, name and object of the available volumes, sorted."""
+        self.capacities: dict[ObjectKey, CSIStorageCapacity] = {}
+        self.reserved = reserved
+        """The bytes of the claims that are being provisioned for its nodes."""
+
+    def volumes_from(self, size: int) -> Iterator[PersistentVolume]:
+        """Yield the available volumes of at least this many bytes, the smallest first."""
+        for index in range(bisect_left(self.volumes, (size,)), len(self.volumes)):
+            yield self.volumes[index][2]
+
+
+class ClassSupply:
+    """The segments of one StorageClass."""
+
+    __slots__ = ("_by_anchor", "_changes", "_nodes", "_provisioning", "epoch", "segments")
+
+    def __init__(self, nodes: AccessingNodes, changes: ChangeLog) -> None:
+        self._nodes, self._changes = nodes, changes
+        self.segments: dict[Access, Segment] = {}
+        self.epoch = 0
+        """Counts the changes that were not logged. Verdicts that rely on the log hold for one epoch."""
+        self._by_anchor: dict[tuple[str, str], set[Segment]] = {}
+        self._provisioning: dict[ObjectKey, tuple[int, Labels]] = {}
+
+    @property
+    def has_few_segments(self) -> bool:
+        """Whether the segments belong into signatures, because their changes are not logged."""
+        return len(self.segments) <= FEW_SEGMENTS
+
+    def segments_at(self, labels: Labels) -> list[Segment]:
+        """Return the segments that a node with these labels can access."""
+        found = {one for pair in (*labels.items(), *UNANCHORED) for one in self._by_anchor.get(pair, ())}
+        return [one for one in found if is_accessible(one.access, labels)]
+
+    def add_volume(self, volume: PersistentVolume) -> None:
+        """Offer a volume that is not on offer yet."""
+        segment = self._segment(volume_access(volume))
+        insort(segment.volumes, (volume.size, volume.name, volume))
+        self._changed(segment)
+
+    def remove_volume(self, volume: PersistentVolume) -> None:
+        """Withdraw a volume, given as it was added."""
+        segment = self.segments[volume_access(volume)]
+        del segment.volumes[bisect_left(segment.volumes, (volume.size, volume.name))]
+        self._changed(segment)
+
+    def set_capacity(self, capacity: CSIStorageCapacity) -> None:
+        """Add a capacity object, or update one whose topology is the same."""
+        segment = self._segment(_capacity_access(capacity))
+        segment.capacities[capacity.key] = capacity
+        self._changed(segment)
+
+    def remove_capacity(self, capacity: CSIStorageCapacity) -> None:
+        """Remove a capacity object, given as it was set."""
+        segment = self.segments[_capacity_access(capacity)]
+        del segment.capacities[capacity.key]
+        self._changed(segment)
+
+    def reserve(self, claim: ObjectKey, size: int, labels: Labels) -> None:
+        """Count the bytes of a claim that is being provisioned for a node with these labels."""
+        self._provisioning[claim] = (size, labels)
+        self._charge(size, labels)
+
+    def release(self, claim: ObjectKey) -> None:
+        """Undo `reserve`."""
+        size, labels = self._provisioning.pop(claim)
+        self._charge(-size, labels)
+
+    def _charge(self, size: int, labels: Labels) -> None:
+        for segment in self.segments_at(labels):
+            segment.reserved += size
+            if segment.capacities:
+                self._changed(segment)
+
+    def _segment(self, access: Access) -> Segment:
+        segment = self.segments.get(access)
+        if segment is None:
+            reserved = sum(size for size, labels in self._provisioning.values() if is_accessible(access, labels))
+            segment = self.segments[access] = Segment(access, reserved)
+            for pair in anchors(access) or UNANCHORED:
+                self._by_anchor.setdefault(pair, set()).add(segment)
+        return segment
+
+    def _changed(self, segment: Segment) -> None:
+        if self.has_few_segments:
+            self.epoch += 1
+        elif (names := self._nodes.candidates(segment.access, len(self._nodes.labels))) is None:
+            self._changes.everything_changed()
+        else:
+            for name in names:
+                self._changes.changed(name)
+        if not segment.volumes and not segment.capacities:
+            del self.segments[segment.access]
+            for pair in anchors(segment.access) or UNANCHORED:
+                self._by_anchor[pair].remove(segment)
+                if not self._by_anchor[pair]:
+                    del self._by_anchor[pair]
+
+
+def _capacity_access(capacity: CSIStorageCapacity) -> Access:
+    return () if capacity.node_topology is None else selector_access(capacity.node_topology)

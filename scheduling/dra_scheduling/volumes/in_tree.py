@@ -1,0 +1,105 @@
+"""In-tree volumes: the CSI drivers that they have been migrated to, and the disks that pods cannot share on a node.
+
+Sources: k8s.io/csi-translation-lib and kube-scheduler's VolumeRestrictions, both 1.37.
+"""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_scheduling.model.node_selectors import NodeSelectorTerm
+from dra_scheduling.model.persistent_volumes import PersistentVolume
+from dra_scheduling.model.volume_sources import InTreeSources, Volume
+from dra_scheduling.volumes.volume_topology import (
+    BETA_REGION,
+    BETA_ZONE,
+    REGION,
+    ZONE,
+    Access,
+    one_of,
+    volume_access,
+    zone_labels,
+)
+
+
+class MigratedPlugin(NamedTuple):
+    """An in-tree plugin, its CSI driver, and the driver's zone label if the topology of volumes is translated."""
+
+    name: str
+    driver: str
+    zone_key: str = ""
+
+
+EBS = MigratedPlugin("kubernetes.io/aws-ebs", "ebs.csi.aws.com", "topology.ebs.csi.aws.com/zone")
+GCE_PD = MigratedPlugin("kubernetes.io/gce-pd", "pd.csi.storage.gke.io", "topology.gke.io/zone")
+CINDER = MigratedPlugin("kubernetes.io/cinder", "cinder.csi.openstack.org", "topology.cinder.csi.openstack.org/zone")
+AZURE_DISK = MigratedPlugin("kubernetes.io/azure-disk", "disk.csi.azure.com")
+PORTWORX = MigratedPlugin("kubernetes.io/portworx-volume", "pxd.portworx.com")
+PLUGINS = {one.name: one for one in (EBS, GCE_PD, CINDER, AZURE_DISK, PORTWORX)}
+DRIVER_ZONE_KEYS = frozenset({EBS.zone_key, GCE_PD.zone_key, CINDER.zone_key, "topology.disk.csi.azure.com/zone"})
+"""Labels that CSI drivers give to a node, with the value of its zone."""
+
+
+class Attachable(NamedTuple):
+    """A volume that counts towards the attach limit of a CSI driver. `plugin` is set for an in-tree one."""
+
+    driver: str
+    handle: str
+    plugin: str = ""
+
+
+class InlineDisk(NamedTuple):
+    """A disk that a pod names itself. Two pods on a node can have the same one only if both are `is_shareable`."""
+
+    name: str
+    is_shareable: bool
+
+
+def in_tree_attachable(sources: InTreeSources) -> Attachable | None:
+    """Return an in-tree volume as its CSI driver knows it; None for all other volumes."""
+    if sources.aws_elastic_block_store is not None:
+        # The id may be a URL: aws://zone/vol-1.
+        plugin, handle = EBS, sources.aws_elastic_block_store.volume_id.rpartition("/")[2]
+    elif sources.gce_persistent_disk is not None:
+        plugin, handle = GCE_PD, sources.gce_persistent_disk.pd_name
+    elif sources.cinder is not None:
+        plugin, handle = CINDER, sources.cinder.volume_id
+    elif sources.azure_disk is not None:
+        plugin, handle = AZURE_DISK, sources.azure_disk.disk_uri
+    elif sources.portworx_volume is not None:
+        plugin, handle = PORTWORX, sources.portworx_volume.volume_id
+    else:
+        return None
+    return Attachable(plugin.driver, handle, plugin.name)
+
+
+def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
+    """Return the node affinity that an in-tree volume has on nodes where its CSI driver serves it."""
+    access = volume_access(volume)
+    if not plugin.zone_key:
+        return access
+    keys = {one.key for term in access or () for one in term.match_expressions}
+    labelled = {one.key: one.values for one in zone_labels(volume)}
+    zone = next((key for known in (keys, labelled) for key in (ZONE, BETA_ZONE) if key in known), None)
+    if zone is None:
+        return access
+    names = {zone: plugin.zone_key} | ({BETA_REGION: REGION} if zone == BETA_ZONE else {})
+    added = () if zone in keys else (one_of(plugin.zone_key, labelled[zone]),)
+    return tuple(
+        NodeSelectorTerm((*(replace(one, key=names.get(one.key, one.key)) for one in term.match_expressions), *added))
+        for term in access or (NodeSelectorTerm(),)
+    )
+
+
+def inline_disks(volume: Volume) -> Iterator[InlineDisk]:
+    """Yield the disk of a volume; an RBD image once for each monitor, since one common monitor is a conflict."""
+    if (disk := volume.gce_persistent_disk) is not None:
+        yield InlineDisk(f"GCE disk {disk.pd_name}", disk.read_only)
+    if volume.aws_elastic_block_store is not None:
+        yield InlineDisk(f"EBS volume {volume.aws_elastic_block_store.volume_id}", is_shareable=False)
+    if volume.iscsi is not None:
+        yield InlineDisk(f"iSCSI target {volume.iscsi.iqn}", volume.iscsi.read_only)
+    if (rbd := volume.rbd) is not None:
+        for monitor in rbd.monitors:
+            yield InlineDisk(f"RBD image {rbd.pool}/{rbd.image} at {monitor}", rbd.read_only)

@@ -1,0 +1,136 @@
+"""Where storage is accessible. Node affinity, allowed topologies and capacity segments all become selector terms."""
+
+from collections.abc import Iterable, Mapping
+
+from dra_scheduling.basics.requirements import term_matches, terms_text
+from dra_scheduling.model.evictions import LabelSelector
+from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
+from dra_scheduling.model.persistent_volumes import PersistentVolume
+from dra_scheduling.model.storage import StorageClass
+
+Labels = Mapping[str, str]
+Access = tuple[NodeSelectorTerm, ...] | None
+"""Terms on labels of which one must hold. None is accessible everywhere, no terms nowhere."""
+
+HOSTNAME = "kubernetes.io/hostname"
+ZONE, REGION = "topology.kubernetes.io/zone", "topology.kubernetes.io/region"
+BETA_ZONE, BETA_REGION = "failure-domain.beta.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/region"
+ZONE_LABELS = (BETA_ZONE, BETA_REGION, ZONE, REGION)
+ZONE_SEPARATOR = "__"
+
+
+def is_accessible(access: Access, labels: Labels) -> bool:
+    """Return whether an object with these labels meets one of the terms."""
+    return access is None or any(term_matches(term, "", labels) for term in access)
+
+
+def access_text(access: Access) -> str:
+    """Return the terms for a message."""
+    return "any node" if access is None else terms_text(access)
+
+
+def one_of(key: str, values: Iterable[str]) -> NodeSelectorRequirement:
+    """Return the requirement that the label has one of the values."""
+    return NodeSelectorRequirement(key, "In", tuple(values))
+
+
+def volume_access(volume: PersistentVolume) -> Access:
+    """Return the volume's node affinity. As in Kubernetes, `matchFields` hold for every node."""
+    required = volume.spec.node_affinity.required
+    if required is None:
+        return None
+    terms = required.node_selector_terms
+    if any(term.match_fields and not term.match_expressions for term in terms):
+        return None
+    return tuple(NodeSelectorTerm(term.match_expressions) for term in terms)
+
+
+def class_access(storage_class: StorageClass) -> Access:
+    """Return where the class can provision volumes."""
+    if not storage_class.can_provision:
+        return ()
+    terms = (
+        NodeSelectorTerm(tuple(one_of(one.key, one.values) for one in term.match_label_expressions))
+        for term in storage_class.allowed_topologies
+    )
+    return tuple(terms) or None
+
+
+def selector_access(selector: LabelSelector) -> Access:
+    """Return a label selector as terms; one that is not valid selects nothing."""
+    if selector_fault(selector):
+        return ()
+    equal = (one_of(key, (value,)) for key, value in sorted(selector.match_labels.items()))
+    others = (NodeSelectorRequirement(one.key, one.operator, one.values) for one in selector.match_expressions)
+    required = (*equal, *others)
+    return (NodeSelectorTerm(required),) if required else None
+
+
+def selector_fault(selector: LabelSelector) -> str:
+    """Return the path and the problem of the first invalid expression; empty if there is none."""
+    for number, one in enumerate(selector.match_expressions):
+        if one.operator not in ({"In", "NotIn"} if one.values else {"Exists", "DoesNotExist"}):
+            return f"matchExpressions[{number}]: operator {one.operator} is not valid with {len(one.values)} values"
+    return ""
+
+
+def zone_labels(volume: PersistentVolume) -> tuple[NodeSelectorRequirement, ...]:
+    """Return the zone and region labels of a volume as requirements. A label with an empty part is ignored."""
+    labels = volume.metadata.labels
+    found = (one_of(key, map(str.strip, labels[key].split(ZONE_SEPARATOR))) for key in ZONE_LABELS if key in labels)
+    return tuple(one for one in found if all(one.values))
+
+
+def anchors(access: Access) -> frozenset[tuple[str, str]] | None:
+    """Return labels of which every matching node has one, as keys for an inverted index; None if there are none."""
+    if access is None:
+        return None
+    found: set[tuple[str, str]] = set()
+    for term in access:
+        listed = [one for one in term.match_expressions if one.operator == "In"]
+        if not listed:
+            return None
+        narrowest = min(listed, key=lambda one: (one.key != HOSTNAME, one.key in ZONE_LABELS))
+        found.update((narrowest.key, value) for value in narrowest.values)
+    return frozenset(found)
+
+
+class AccessingNodes:
+    """Finds the nodes that can access a piece of storage without a scan. A label key is indexed on first use."""
+
+    __slots__ = ("_by_key", "labels")
+
+    def __init__(self) -> None:
+        self.labels: dict[str, Labels] = {}
+        """By node name. Nodes that a statement has closed stay, since their volumes do."""
+        self._by_key: dict[str, dict[str, set[str]]] = {}
+
+    def set_node(self, name: str, labels: Labels | None) -> None:
+        """Record the labels of a node, or with None its removal."""
+        before = self.labels.pop(name, {})
+        if labels is not None:
+            self.labels[name] = labels
+        for key, names in self._by_key.items():
+            if key in before:
+                names[before[key]].remove(name)
+                if not names[before[key]]:
+                    del names[before[key]]
+            if labels is not None and key in labels:
+                names.setdefault(labels[key], set()).add(name)
+
+    def candidates(self, access: Access, most: int) -> tuple[str, ...] | None:
+        """Return, sorted, nodes that include all with access; None if there may be more than `most`."""
+        pairs = anchors(access)
+        if pairs is None:
+            return None
+        groups = [self._by_value(key).get(value, ()) for key, value in pairs]
+        return tuple(sorted(set[str]().union(*groups))) if sum(map(len, groups)) <= most else None
+
+    def _by_value(self, key: str) -> dict[str, set[str]]:
+        found = self._by_key.get(key)
+        if found is None:
+            found = self._by_key[key] = {}
+            for name, labels in self.labels.items():
+                if key in labels:
+                    found.setdefault(labels[key], set()).add(name)
+        return found
