@@ -81,7 +81,7 @@ class Binder:
 
     async def clean(self, leftover: Leftover, log: FilteringBoundLogger) -> None:
         """Undo what a sweep found, but for what a bound pod uses. Raises `ApiError`; to be repeated then."""
-        pod = await read_pod(self._ports, leftover.pod)
+        pod = await read_pod(self._ports.pods, leftover.pod)
         if pod is not None and pod.metadata.uid == leftover.uid and pod.spec.node_name:
             leftover = unneeded(leftover, pod)
             if not leftover.special:
@@ -230,7 +230,7 @@ class _Run:
         pod = self.ports.view.pod(key)
         if pod is None or pod.metadata.uid != self.request.pod_uid:
             # The BindRequest may have come faster than its pod.
-            return await read_pod(self.ports, key)
+            return await read_pod(self.ports.pods, key)
         return pod
 
     async def _write_claims(self, plan: Plan) -> Bound | Stop | None:
@@ -301,7 +301,7 @@ class _Run:
     async def _undo(self, end: Stop) -> Pod | None:
         """Undo everything unless the pod is bound, and return the pod of that name as the server holds it now."""
         uid = self.request.pod_uid
-        pod = await read_pod(self.ports, self.request.pod_key)
+        pod = await read_pod(self.ports.pods, self.request.pod_key)
         if pod is not None and pod.metadata.uid == uid:
             self.pod = pod
             if pod.spec.node_name:

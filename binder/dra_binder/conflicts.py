@@ -33,22 +33,22 @@ class Conflict(msgspec.Struct, frozen=True):
         return f"device {self.over} of claim {self.ours.key} is also held by claim {self.theirs.key}"
 
 
-def find_conflict(claims: Iterable[ResourceClaim], view: View, scheduler_name: str) -> Conflict | None:
+def find_conflict(claims: Iterable[ResourceClaim], view: View, scheduler_names: frozenset[str]) -> Conflict | None:
     """Return a conflict of the claims with any other one, a lost one if there is one."""
     won: Conflict | None = None
     for ours in claims:
-        for conflict in (*_clashes(ours, view, scheduler_name), *_overdrafts(ours, view, scheduler_name)):
+        for conflict in (*_clashes(ours, view, scheduler_names), *_overdrafts(ours, view, scheduler_names)):
             if conflict.is_lost:
                 return conflict
             won = conflict
     return won
 
 
-def _clashes(ours: ResourceClaim, view: View, scheduler_name: str) -> Iterator[Conflict]:
+def _clashes(ours: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> Iterator[Conflict]:
     for theirs in _rivals(ours, view):
         device = clash(ours.status.allocation, theirs.status.allocation)
         if device is not None:
-            is_lost = _rank(theirs, view, scheduler_name) < _rank(ours, view, scheduler_name)
+            is_lost = _rank(theirs, view, scheduler_names) < _rank(ours, view, scheduler_names)
             yield Conflict(ours, theirs, device, is_lost)
 
 
@@ -59,17 +59,17 @@ def _rivals(ours: ResourceClaim, view: View) -> Iterable[ResourceClaim]:
                 yield claim
 
 
-def _overdrafts(ours: ResourceClaim, view: View, scheduler_name: str) -> Iterator[Conflict]:
+def _overdrafts(ours: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> Iterator[Conflict]:
     allocation = ours.status.allocation
     accounts = {draw.account for draw in view.draws(allocation)} if allocation is not None else set()
     for account in sorted(accounts):
         limit = view.limit(account)
         if limit is not None:
-            yield from _overdraft(ours, account, limit, view, scheduler_name)
+            yield from _overdraft(ours, account, limit, view, scheduler_names)
 
 
 def _overdraft(
-    ours: ResourceClaim, account: Account, limit: int, view: View, scheduler_name: str
+    ours: ResourceClaim, account: Account, limit: int, view: View, scheduler_names: frozenset[str]
 ) -> Iterator[Conflict]:
     """Yield a conflict if claims draw more from the account than there is, and ours or one behind it has to give way.
 
@@ -82,7 +82,7 @@ def _overdraft(
     total = 0
     before: ResourceClaim | None = None
     has_ours = False
-    ranked = [(_rank(claim, view, scheduler_name), claim, parts) for claim, parts in drawing]
+    ranked = [(_rank(claim, view, scheduler_names), claim, parts) for claim, parts in drawing]
     for (is_waiting, is_ours, *_), claim, parts in sorted(ranked, key=lambda one: one[0]):
         more = sum(amount for part, amount in parts.items() if part not in counted)
         is_over = total + more > limit
@@ -113,13 +113,13 @@ def drawn(allocation: AllocationResult | None, account: Account, view: View) -> 
     return {draw.part: draw.amount for draw in draws if draw.account == account}
 
 
-def _rank(claim: ResourceClaim, view: View, scheduler_name: str) -> tuple[bool, bool, str, str]:
+def _rank(claim: ResourceClaim, view: View, scheduler_names: frozenset[str]) -> tuple[bool, bool, str, str]:
     """Lower wins: a bound pod's claim, a foreign one (its owner may never look back), the earlier, the smaller UID."""
     pods = [pod for key, uid in consumer_keys(claim) if (pod := view.pod(key)) is not None and pod.metadata.uid == uid]
     is_waiting = not any(pod.spec.node_name for pod in pods)
-    is_ours = any(_is_ours(pod, scheduler_name) for pod in pods)
+    is_ours = any(_is_ours(pod, scheduler_names) for pod in pods)
     return is_waiting, is_ours, claim.metadata.creation_timestamp, claim.metadata.uid
 
 
-def _is_ours(pod: Pod, scheduler_name: str) -> bool:
-    return pod.spec.scheduler_name == scheduler_name
+def _is_ours(pod: Pod, scheduler_names: frozenset[str]) -> bool:
+    return pod.spec.scheduler_name in scheduler_names

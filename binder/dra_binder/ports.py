@@ -66,12 +66,28 @@ class PersistentVolumes(Protocol):
         ...
 
 
-class Pods(Protocol):
-    """Pods. Every write holds only for the UID of the pod given."""
+class PodBinder(Protocol):
+    """The Binding of pods. Every write holds only for the UID of the pod given."""
 
     async def get(self, key: ObjectKey) -> Pod:
         """Return the pod as the server holds it now."""
         ...
+
+    async def bind(self, pod: Pod, node: str, version: str = "") -> None:
+        """Bind the pod to the node; with a `version`, only while that is the pod's resourceVersion."""
+        ...
+
+
+class PodBindings(PodBinder, Protocol):
+    """Bindings that can be revoked."""
+
+    async def touch(self, pod: Pod) -> None:
+        """Give an unbound pod a new resourceVersion. Raises `ConflictError` if it has another one already."""
+        ...
+
+
+class Pods(PodBinder, Protocol):
+    """Pods, with the parts of their status that are about devices."""
 
     async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else."""
@@ -79,10 +95,6 @@ class Pods(Protocol):
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
         """Set `status.nodeAllocatableResourceClaimStatuses` and nothing else."""
-        ...
-
-    async def bind(self, pod: Pod, node: str) -> None:
-        """Bind the pod to the node."""
         ...
 
 

@@ -18,7 +18,7 @@ class BinderSettings(msgspec.Struct, frozen=True, kw_only=True):
     until the devices of a claim are ready, from the claim's allocation on; volumes are awaited during the same time.
     """
 
-    scheduler_name: str = "dra-scheduler"
+    scheduler_names: frozenset[str] = frozenset({"dra-scheduler"})
     settle_seconds: float = 1.0
     stand_back_seconds: float = 2.0
     patience_seconds: float = 30.0

@@ -2,15 +2,17 @@
 
 from collections.abc import Callable, Iterable
 
+import msgspec
+
 from dra_binder.allocations import classes_of, devices_of, has_binding_conditions, is_reserved_for, reserved
 from dra_binder.conflicts import find_conflict
 from dra_binder.plan import Bound, Plan, RegularClaim, binding_state, special_claim, special_names
-from dra_binder.ports import Ports
+from dra_binder.ports import PodBinder, Ports
 from dra_binder.prechecks import is_reusable, special_claims, unusable
 from dra_binder.settings import BinderSettings
 from dra_binder.stops import GiveUp, Retry, Stop
 from dra_binder.undo import discard
-from dra_kube.errors import ConflictError, MissingError, UnclearError
+from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
 from dra_kube.retry import Backoff
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
@@ -117,7 +119,7 @@ async def settle(ports: Ports, claims: Iterable[ResourceClaim], settings: Binder
     while True:
         waited_for = f"the watch of ResourceClaims has not got to resourceVersion {newest} yet"
         if ports.view.progress() >= newest:
-            conflict = find_conflict(written, ports.view, settings.scheduler_name)
+            conflict = find_conflict(written, ports.view, settings.scheduler_names)
             if conflict is None:
                 return None
             if conflict.is_lost:
@@ -129,26 +131,46 @@ async def settle(ports: Ports, claims: Iterable[ResourceClaim], settings: Binder
         await ports.clock.sleep(POLLS.pause(polls))
 
 
+class Unbound(msgspec.Struct, frozen=True):
+    """A Binding was not confirmed. `found` is the pod afterwards, None if it is gone, or why it cannot be read."""
+
+    error: ApiError
+    found: Pod | ApiError | None
+
+
+async def post_binding(pods: PodBinder, pod: Pod, node: str, version: str = "") -> Bound | Unbound:
+    """Write the Binding, and look at the pod after 404, 409 or no clear answer. Raises `ApiError` for a refusal."""
+    try:
+        await pods.bind(pod, node, version)
+    except (MissingError, ConflictError, UnclearError) as error:
+        try:
+            return Unbound(error, await read_pod(pods, pod.key))
+        except ApiError as unread:
+            return Unbound(error, unread)
+    return Bound(node)
+
+
 async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
     """Bind the pod; after an unclear answer the pod itself says whether it is bound."""
-    try:
-        await ports.pods.bind(plan.pod, plan.node)
-    except (MissingError, ConflictError, UnclearError) as error:
-        return await _look(ports, request, Retry(str(error)))
-    return Bound(plan.node)
+    end = await post_binding(ports.pods, plan.pod, plan.node)
+    if isinstance(end, Bound):
+        return end
+    if isinstance(end.found, ApiError):
+        raise end.found
+    return binding_state(request, end.found) or Retry(str(end.error))
 
 
-async def read_pod(ports: Ports, key: ObjectKey) -> Pod | None:
+async def read_pod(pods: PodBinder, key: ObjectKey) -> Pod | None:
     """Return the pod as the server holds it now, None if there is none."""
     try:
-        return await ports.pods.get(key)
+        return await pods.get(key)
     except MissingError:
         return None
 
 
 async def _look(ports: Ports, request: BindRequest, otherwise: Retry) -> Bound | Stop:
     """Return where the pod has got to according to the server, `otherwise` if it still waits."""
-    pod = await read_pod(ports, request.pod_key)
+    pod = await read_pod(ports.pods, request.pod_key)
     return binding_state(request, pod) or otherwise
 
 

@@ -23,7 +23,7 @@ def sweep(
     bind_requests: Iterable[BindRequest],
     claims: Iterable[ResourceClaim],
     pods: Mapping[ObjectKey, Pod],
-    scheduler_name: str,
+    scheduler_names: frozenset[str],
 ) -> Remains:
     """Return everything that an earlier process left half-done.
 
@@ -45,7 +45,7 @@ def sweep(
     leftovers = (
         leftover_of(pods[key], values)
         for key, values in sorted(held.items())
-        if pods[key].spec.scheduler_name == scheduler_name
+        if pods[key].spec.scheduler_name in scheduler_names
     )
     return Remains(
         bind_requests=tuple(living),

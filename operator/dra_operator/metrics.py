@@ -45,17 +45,17 @@ CYCLE_SECONDS = _histogram(
 OUTCOMES = _counter("outcomes", "Decisions about pods, by kind of outcome.", "outcome")
 QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue, by state.", "state")
 PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their last refusal.", "reason")
-IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest has not been seen yet.")
+IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest or Binding is not written yet.")
 DEVICES = _gauge(
     "devices",
     "Devices in use. allocated: in the status of claims; reserved: in the scheduler's ledger, where BindRequests, "
     "decisions and force-deleted pods in cool-down count, too.",
     "state",
 )
-BINDS = _counter("binds", "BindRequests carried out, by result.", "result")
-BINDING = _gauge("binding_pods", "Pods that are being bound.")
+BINDS = _counter("binds", "Binds, with or without a BindRequest, by result.", "result")
+BINDING = _gauge("binding_pods", "BindRequests that are being carried out.")
 BIND_SECONDS = _histogram(
-    "bind_seconds", "Duration of an attempt to carry out a BindRequest.", (0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100)
+    "bind_seconds", "Duration of an attempt to bind a pod.", (0.01, 0.03, 0.1, 0.3, 1, 3, 10, 30, 100)
 )
 PLAN_SECONDS = _histogram(
     "plan_seconds",

@@ -94,7 +94,7 @@ class Runtime:
         self._gate = LevelGate(self.watches.are_level)
         self.view = ClusterView(
             self.cache,
-            scheduler_name=settings.scheduler_name,
+            scheduler_names=settings.scheduler_name,
             progress=partial(self._progress, ResourceClaim),
             clock=self._clock,
             features=settings.feature_gates,
@@ -213,6 +213,7 @@ class Runtime:
                 leadership=leadership,
                 clock=self._clock,
                 gate=self._gate,
+                progress=self._progress,
                 failed=self.fail,
             )
         if role is Role.BINDER:

@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Meta
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
@@ -51,6 +52,13 @@ class NodeClaimsMode(StrEnum):
     OFF = "off"
 
 
+class BindRequestsMode(StrEnum):
+    """Which pods get a BindRequest."""
+
+    DEVICES = "devices"
+    ALL = "all"
+
+
 class LogFormat(StrEnum):
     """How log lines look; AUTO is CONSOLE on a terminal and JSON elsewhere."""
 
@@ -87,7 +95,12 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         frozenset[Role],
         _meta("Roles of this process, a comma list of scheduler, binder, nodeclaims, kwok.", min_length=1),
     ] = frozenset({Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS})
-    scheduler_name: Annotated[str, _meta("Schedule the pods with this spec.schedulerName.")] = "dra-scheduler"
+    scheduler_name: Annotated[
+        frozenset[str],
+        _meta(
+            "Schedule the pods whose spec.schedulerName is in this comma list.", "a comma list of names", min_length=1
+        ),
+    ] = DEFAULT_SCHEDULER_NAMES
     feature_gates: Annotated[
         Features,
         _meta(
@@ -133,9 +146,16 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         ScoreProfile,
         _meta("Choice between nodes. pack: keep large pieces free; kube-scheduler: spread by its plugins and weights."),
     ] = ScoreProfile.PACK
+    bind_requests: Annotated[
+        BindRequestsMode,
+        _meta(
+            "Which pods get a BindRequest. devices: those with devices or volumes to bind, the scheduler binds the "
+            "others itself; all: every pod."
+        ),
+    ] = BindRequestsMode.DEVICES
     bind_concurrency: Annotated[int, _whole("Bind at most this many pods at the same time.", 1, 1_000)] = 32
     backoff_limit: Annotated[
-        int, _whole("spec.backoffLimit of BindRequests: failed attempts before the pod is scheduled again.", 0, 1_000)
+        int, _whole("Failed attempts to bind before the pod is scheduled again (spec.backoffLimit).", 0, 1_000)
     ] = DEFAULT_BACKOFF_LIMIT
     settle_seconds: Annotated[
         float,
@@ -315,7 +335,7 @@ def _expected(base: Any) -> str:  # noqa: ANN401  a type
 def _shown(value: Any) -> str:  # noqa: ANN401  a default of any field
     match value:
         case frozenset():
-            return ",".join(role for role in Role if role in value)
+            return ",".join([role for role in Role if role in value] or sorted(value))
         case bool():
             return str(value).lower()
         case float():

@@ -261,6 +261,6 @@ def test_both_sides_name_the_same_winner(one: tuple[str, str, str], other: tuple
         metadata = msgspec.structs.replace(value.metadata, creation_timestamp=created)
         sides.append(world.server.put(msgspec.structs.replace(value, metadata=metadata)))
 
-    verdicts = [find_conflict([side], world.view, "dra-scheduler") for side in sides]
+    verdicts = [find_conflict([side], world.view, world.settings.scheduler_names) for side in sides]
 
     assert sorted(verdict.is_lost for verdict in verdicts if verdict is not None) == [False, True]

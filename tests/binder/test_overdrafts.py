@@ -181,7 +181,7 @@ def test_of_our_claims_some_keep_what_there_is_and_no_more(amounts: list[int], t
 
     kept = []
     for one, amount in zip(claims, amounts, strict=True):
-        conflict = find_conflict([one], world.view, OURS)
+        conflict = find_conflict([one], world.view, frozenset({OURS}))
         if conflict is None or not conflict.is_lost:
             kept.append(amount)
 

@@ -20,7 +20,7 @@ def world() -> World:
 
 def look(world: World) -> Remains:
     pods = {pod.key: pod for pod in world.server.all(Pod)}
-    return sweep(world.server.all(BindRequest), world.server.all(ResourceClaim), pods, "dra-scheduler")
+    return sweep(world.server.all(BindRequest), world.server.all(ResourceClaim), pods, world.settings.scheduler_names)
 
 
 def test_unfinished_bind_requests_are_gone_on_with_the_oldest_first(world: World) -> None:

@@ -3,7 +3,9 @@ from contextlib import suppress
 import pytest
 
 from dra_builders.manifests import from_template
+from dra_cluster.faults import Hold, Match, answer
 from dra_cluster.operators import Operators, RunningOperator
+from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
@@ -92,3 +94,25 @@ def test_a_replica_that_was_frozen_does_not_write_when_it_wakes(replicas: Operat
 
     wait_until(lambda: not leads(first), "the first replica to know")
     wait_until(lambda: leads(second), "the second replica to lead on")
+
+
+def test_a_binding_of_the_last_leader_cannot_arrive_after_the_takeover(
+    replicas: Operators, network: Proxy, ready: World
+) -> None:
+    node = ready.node("small", resources={"pods": "1"})
+    first, _ = pair(replicas, lease_seconds=6)
+    hold, binding = Hold(), Match(path="/pods/late/binding")
+    network.disturb(binding, hold.before(), times=0)
+    ready.pod("late", on=node)
+    hold.reached()
+    first.pause()
+    # Its condition would revoke the Binding, too, but only some time after the other pod is bound.
+    network.disturb(Match(path="/pods/late/status", body="Unschedulable"), answer(500), times=0)
+    ready.pod("urgent", on=node, priorityClassName="system-cluster-critical")
+    ready.bound("urgent")
+
+    hold.release()
+
+    assert wait_until(lambda: network.writes(binding), "the Binding to arrive")[0].status == 409
+    ready.mirror.catch_up(ready.namespace)
+    assert ready.bound_pods() == ["urgent"]

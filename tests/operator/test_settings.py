@@ -11,7 +11,7 @@ def test_nothing_has_to_be_set() -> None:
     settings = Settings.from_environment({})
 
     assert settings.roles == {Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS}
-    assert settings.scheduler_name == "dra-scheduler"
+    assert settings.scheduler_name == {"dra-scheduler"}
     assert settings.http_address == "127.0.0.1:8080"
     assert not settings.leader_elect
 
@@ -42,7 +42,7 @@ def test_gates_are_switched_by_name() -> None:
 
 
 def test_an_empty_variable_is_one_that_is_not_set() -> None:
-    assert Settings.from_environment({"DRA_SCHEDULER_NAME": ""}).scheduler_name == "dra-scheduler"
+    assert Settings.from_environment({"DRA_SCHEDULER_NAME": ""}).scheduler_name == {"dra-scheduler"}
 
 
 @pytest.mark.parametrize(
@@ -155,3 +155,9 @@ def test_help_does_not_wait_for_kopf() -> None:
     code += "try: program.main()\nexcept SystemExit: pass\nassert 'kopf' not in sys.modules"
 
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, check=False, timeout=60).returncode == 0
+
+
+def test_a_scheduler_may_have_several_names() -> None:
+    assert Settings.from_environment({"DRA_SCHEDULER_NAME": "a, b"}).scheduler_name == {"a", "b"}
+    with pytest.raises(SettingsError, match="expected a comma list of names"):
+        Settings.from_environment({"DRA_SCHEDULER_NAME": ","})

@@ -45,6 +45,10 @@ rules:
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests]
     verbs: [create, update, delete]
+  # Pods that need no BindRequest. Not needed with DRA_BIND_REQUESTS=all.
+  - apiGroups: [""]
+    resources: [pods/binding]
+    verbs: [create]
   # Nodes that are wanted, and the pods that wait for them.
   - apiGroups: [karpenter.sh]
     resources: [nodeclaims]

@@ -16,6 +16,7 @@ from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import EVENTS
 from dra_operator.pacing import Clock, TokenBucket, timestamp
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 COMPONENT = "dra-scheduler"
@@ -28,6 +29,7 @@ WRITES = RetryPolicy(attempts=3, backoff=Backoff(1.0, 1.0), longest_asked=5.0)
 MAX_REMEMBERED = 20_000
 MAX_MESSAGE = 1_024
 DEFAULT_NAMESPACE = "default"
+SCHEDULED = "Scheduled"
 BIND_FAILED = "BindFailed"
 
 _log = log("events")
@@ -85,6 +87,18 @@ class EventMessage(msgspec.Struct, frozen=True, kw_only=True):
     def collection(self) -> str:
         """The path of the Events of the object's namespace."""
         return f"/api/v1/namespaces/{self.regarding.namespace or DEFAULT_NAMESPACE}/events"
+
+
+def scheduled(pod: Pod, node: str) -> EventMessage:
+    """Return the Event of a bound pod, word for word kube-scheduler's: people and tools look for it."""
+    message = f"Successfully assigned {pod.key} to {node}"
+    return EventMessage(regarding=Regarding.of(pod), severity=EventType.NORMAL, reason=SCHEDULED, message=message)
+
+
+def bind_failed(pod: Pod, node: str, reason: str) -> EventMessage:
+    """Return the Event of a pod that could not be bound to its node."""
+    message = f"Could not bind to {node}: {reason}"
+    return EventMessage(regarding=Regarding.of(pod), severity=EventType.WARNING, reason=BIND_FAILED, message=message)
 
 
 class Recorder:

@@ -45,6 +45,10 @@ class Leadership:
 
     def __init__(self, role: Role, changed: Callable[[Role], None], clock: Clock) -> None:
         self.role = role
+        self.was_handed_over = True
+        """Whether the last leader gave the Lease back. If not, writes of its own may still be on their way."""
+        self.may_hand_over = True
+        """Cleared by a role that stops with such writes: its Lease is left to expire."""
         self._changed = changed
         self._clock = clock
         self._is_leading = False
@@ -87,6 +91,7 @@ class Election:
         self._seconds = settings.lease_seconds
         self._clock = clock
         self._seen: Seen | None = None
+        self._last_holder = ""
         self._log = _log.bind(lease=self._name, identity=self._identity)
 
     @property
@@ -108,6 +113,9 @@ class Election:
                 self._log.warning("could not renew the lease", error=str(error) or "no answer")
             else:
                 if is_ours:
+                    if not self._leadership.is_leading:
+                        self._leadership.was_handed_over = not self._last_holder
+                    self._last_holder = self._identity
                     self._leadership.take(until=started + self._seconds * RENEW_PART)
                 else:
                     self._leadership.step_back()
@@ -117,7 +125,7 @@ class Election:
 
     async def release(self) -> None:
         """Step back and let the next replica take over at once; best effort."""
-        if not self._leadership.is_leading:
+        if not self._leadership.is_leading or not self._leadership.may_hand_over:
             return
         self._leadership.step_back()
         try:
@@ -146,7 +154,8 @@ class Election:
         except MissingError:
             return await self._create()
         spec: Json = lease.get("spec") or {}
-        if spec.get("holderIdentity") != self._identity and not self._is_free(spec):
+        self._last_holder = spec.get("holderIdentity") or ""
+        if self._last_holder != self._identity and not self._is_free(spec):
             return False
         return await self._claim(lease, spec)
 

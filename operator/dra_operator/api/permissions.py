@@ -21,7 +21,7 @@ from dra_operator.api_resources import (
     WATCHED,
     WatchedKinds,
 )
-from dra_operator.settings import NodeClaimsMode, Role, Settings
+from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
 
 LEADING = frozenset(Role)
 REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
@@ -49,12 +49,7 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
     watched = tuple(one for one in served if one in {*kinds.required, *kinds.optional})
     wanted = [_on(resource, verb) for resource in watched for verb in ("list", "watch")]
     if Role.SCHEDULER in settings.roles:
-        wanted += [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
-        wanted.append(_on(PODS, "patch", "status"))
-        if settings.nodeclaims is NodeClaimsMode.OWN and NODE_CLAIMS in watched:
-            wanted += [_on(PODS, "get"), *(_on(NODE_CLAIMS, verb) for verb in ("get", "create", "patch", "delete"))]
-            if settings.disruption:
-                wanted += [_on(NODES, "get"), _on(NODES, "patch")]
+        wanted += _for_scheduler(settings, frozenset(watched))
     if Role.BINDER in settings.roles:
         wanted += [_on(CLAIMS, verb) for verb in ("get", "create", "patch", "delete")]
         # Since 1.36 whoever writes allocation or reservedFor needs the second one as well, for the whole cluster.
@@ -76,6 +71,18 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
             for verb in ("get", "update")
         ]
     return tuple(dict.fromkeys(wanted))
+
+
+def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Permission]:
+    wanted = [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
+    wanted.append(_on(PODS, "patch", "status"))
+    if settings.bind_requests is BindRequestsMode.DEVICES:
+        wanted += [_on(PODS, "get"), _on(PODS, "create", "binding")]
+    if settings.nodeclaims is NodeClaimsMode.OWN and NODE_CLAIMS in watched:
+        wanted += [_on(PODS, "get"), *(_on(NODE_CLAIMS, verb) for verb in ("get", "create", "patch", "delete"))]
+        if settings.disruption:
+            wanted += [_on(NODES, "get"), _on(NODES, "patch")]
+    return wanted
 
 
 def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[Permission]:

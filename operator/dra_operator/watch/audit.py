@@ -10,7 +10,6 @@ import time
 from collections import Counter
 from collections.abc import AsyncIterator
 from typing import NamedTuple
-from urllib.parse import quote
 
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, MissingError
@@ -18,6 +17,7 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
 from dra_operator.watch.cache import Cache, version
+from dra_operator.watch.freshness import list_metadata
 from dra_operator.watch.intake import Intake
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Clock, Watches
@@ -30,8 +30,6 @@ QUIET_SECONDS = 60.0
 PACE_SECONDS = 5.0
 PATIENCE_SECONDS = 10.0
 """What differs for so long is not on its way any more."""
-NAMES_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
-PAGE = 500
 
 _log = log("audit")
 
@@ -125,15 +123,8 @@ class Audit:
         return {key: (listed.get(key), cached.get(key)) for key in keys if listed.get(key) != cached.get(key)}
 
     async def _names(self, resource: Resource) -> AsyncIterator[tuple[ObjectKey, Identity]]:
-        token = ""
-        while True:
-            query = f"?limit={PAGE}" + (f"&continue={quote(token)}" if token else "")
-            page = await self._api.request("GET", resource.path + query, accept=NAMES_ONLY)
-            for item in page.get("items") or ():
-                yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
-            token = (page.get("metadata") or {}).get("continue") or ""
-            if not token:
-                return
+        async for item in list_metadata(self._api, resource):
+            yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
 
     async def _repair(self, resource: Resource, key: ObjectKey) -> None:
         try:

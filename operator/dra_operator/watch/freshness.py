@@ -5,7 +5,7 @@ may be older than what it has.
 """
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from typing import Any
 from urllib.parse import quote
 
@@ -16,6 +16,8 @@ from dra_operator.watch.cache import Cache, version
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import InvalidObjectError, read_as
 
+NAMES_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
+PAGE = 500
 AT_ONCE = 4
 """So many lists are under way, no two of them the same; whoever waits for the same one in the meantime shares it."""
 BEHIND_SECONDS = 0.5
@@ -78,6 +80,19 @@ class Freshness:
         if known is not None and known.metadata.uid == metadata["uid"]:
             return version(known) >= int(metadata["resourceVersion"])
         return not _is_usable(kind, raw)
+
+
+async def list_metadata(api: Api, resource: Resource, selector: str = "") -> AsyncIterator[Json]:
+    """Yield all objects of a kind, or those of a field selector, with their metadata only. Raises `ApiError`."""
+    path = f"{resource.path}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
+    token = ""
+    while True:
+        page = await api.request("GET", path + (f"&continue={quote(token)}" if token else ""), accept=NAMES_ONLY)
+        for item in page.get("items") or ():
+            yield item
+        token = (page.get("metadata") or {}).get("continue") or ""
+        if not token:
+            return
 
 
 def on_node(name: str) -> str:

@@ -44,6 +44,7 @@ from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 
 DEFAULT_SCHEDULER_NAME = "dra-scheduler"
+DEFAULT_SCHEDULER_NAMES = frozenset({DEFAULT_SCHEDULER_NAME})
 NO_LABELS: Mapping[str, str] = {}
 Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass
 
@@ -57,14 +58,14 @@ class Cluster:
 
     def __init__(
         self,
-        scheduler_name: str = DEFAULT_SCHEDULER_NAME,
+        scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
         features: Features = DEFAULT_FEATURES,
         node_class_groups: frozenset[str] | None = None,
         cooldown: Cooldown | None = None,
         rules: tuple[Rule[Any], ...] = RULES,
         profile: Profile = PACK,
     ) -> None:
-        self.scheduler_name = scheduler_name
+        self.scheduler_names = scheduler_names
         self.journal = Journal()
         """The inverses of what the open statement has done."""
         self.changes = ChangeLog(self.journal)
@@ -187,7 +188,7 @@ class Cluster:
     def is_pending(self, pod: Pod) -> bool:
         """Whether the pod is ours to place: unbound, alive, and without a living BindRequest or plan."""
         return (
-            pod.spec.scheduler_name == self.scheduler_name
+            pod.spec.scheduler_name in self.scheduler_names
             and not pod.spec.node_name
             and not pod.is_finished
             and not pod.metadata.is_deleting

@@ -136,6 +136,8 @@ def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: Sear
     node = promise.assignment.node
     with cluster.without_nomination(pod):
         outcome, steps = _decide(cluster, pod, budget, NodeHints(nominated=(node,)))
+    if isinstance(outcome, Assignment):
+        return msgspec.structs.replace(outcome, was_promised=True), steps
     if not isinstance(outcome, Unschedulable):
         return outcome, steps
     if node in cluster.nodes and cluster.placements.awaits_victims(promise):

@@ -18,6 +18,8 @@ class WriteResult(Enum):
     """HTTP status 429: the API server asks for a pause."""
     LOST = "Lost"
     """There was no answer: the write may have been applied."""
+    UNSETTLED = "Unsettled"
+    """A Binding may still be applied. Its pod keeps its room and holds up no other decision; another result follows."""
     REFUSED = "Refused"
     """Any other error."""
     DROPPED = "Dropped"
@@ -37,7 +39,7 @@ class ObjectRemoved(msgspec.Struct, frozen=True):
 
 
 class BindRequestWrite(msgspec.Struct, frozen=True):
-    """The write of a pod's BindRequest has ended."""
+    """The write of a pod's BindRequest, or of a plain pod's Binding, has ended."""
 
     pod: ObjectKey
     uid: str

@@ -74,7 +74,7 @@ class Scheduler:
         self._is_leading = known.is_leading
         self._cooldown = CooldownTimers(settings.cooldown_seconds)
         self.cluster = Cluster(
-            settings.scheduler_name,
+            settings.scheduler_names,
             settings.features,
             settings.node_class_groups,
             self._cooldown,
@@ -219,7 +219,7 @@ class Scheduler:
                 self._changed(value, now)
             case ObjectRemoved(value):
                 self._removed(value, now)
-            case BindRequestWrite(pod, uid, WriteResult.DONE):
+            case BindRequestWrite(pod, uid, WriteResult.DONE | WriteResult.UNSETTLED):
                 self._pods.written(uid)
             case BindRequestWrite(pod, uid):
                 self._pods.not_written(pod, uid, now)

@@ -1,7 +1,7 @@
 """What a scheduling loop is made from: its settings, and what an earlier one remembered."""
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
@@ -27,7 +27,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     Both wait `republish_seconds` for the slices that a Ready node has lost.
     """
 
-    scheduler_name: str = DEFAULT_SCHEDULER_NAME
+    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
     features: Features = DEFAULT_FEATURES
     node_class_groups: frozenset[str] | None = None
     cooldown_seconds: float = 0.0

@@ -245,7 +245,7 @@ class Daemons:
         return daemon in self._running.get(spec.node.name, ())
 
     def _node_of(self, pod: Pod) -> str:
-        if pod.spec.node_name or pod.spec.scheduler_name != self._cluster.scheduler_name:
+        if pod.spec.node_name or pod.spec.scheduler_name not in self._cluster.scheduler_names:
             return pod.spec.node_name
         selector = pod.spec.affinity.node_affinity.required_during_scheduling_ignored_during_execution
         fields = (one for term in (selector.node_selector_terms if selector else ()) for one in term.match_fields)

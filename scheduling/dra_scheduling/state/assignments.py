@@ -24,6 +24,16 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     extended: ExtendedResourceClaimAllocation | None = None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
     volumes: tuple[VolumeBinding, ...] = ()
+    was_promised: bool = False
+    """Whether the pod was nominated to a node before."""
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether a Binding is all that has to be written, and no earlier attempt has left anything on the pod."""
+        status = self.pod.status
+        has_devices = self.pod.spec.resource_claims or self.extended is not None
+        has_leftovers = status.extended_resource_claim_status or status.node_allocatable_resource_claim_statuses
+        return not (has_devices or has_leftovers or self.volumes or self.was_promised)
 
 
 class VolumeUse(msgspec.Struct, frozen=True):

@@ -50,6 +50,12 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
     promise: Promise | None = None
     """Set if the pod is only nominated."""
 
+    def is_ended_by(self, pod: Pod) -> bool:
+        """Whether this state of the pod replaces the decision: no BindRequest follows a nomination or a plain pod."""
+        if self.promise is not None:
+            return bool(pod.spec.node_name) or pod.metadata.is_deleting
+        return bool(pod.spec.node_name) and self.assignment.is_plain
+
     def is_followed_by(self, request: BindRequest) -> bool:
         """Whether this state of the pod's BindRequest cannot be older than the decision."""
         if self.seen is None or self.seen.metadata.uid != request.metadata.uid:
@@ -136,7 +142,8 @@ class Commitments:
         self.pods[pod.key] = pod
         if before is not None and before.metadata.uid != pod.metadata.uid:
             self._plans.pop(before.metadata.uid, None)
-        if (pod.spec.node_name or pod.metadata.is_deleting) and self.promise_of(pod.metadata.uid) is not None:
+        plan = self._plans.get(pod.metadata.uid)
+        if plan is not None and plan.is_ended_by(pod):
             del self._plans[pod.metadata.uid]
         return self._settle(pod.key)
 

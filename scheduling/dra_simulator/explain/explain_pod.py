@@ -132,7 +132,7 @@ def _state_text(cluster: Cluster, pod: Pod) -> str:
         return f"is bound to node {pod.spec.node_name}"
     if pod.metadata.is_deleting:
         return "is being deleted"
-    if pod.spec.scheduler_name != cluster.scheduler_name:
+    if pod.spec.scheduler_name not in cluster.scheduler_names:
         return f"is left to its scheduler {pod.spec.scheduler_name}"
     waits = [request.status.reason for request in cluster.placements.living(pod) if request.phase == PENDING]
     return ": ".join(["has a BindRequest that is being carried out", *waits[:1]])

@@ -192,7 +192,7 @@ class SimulatedCluster:
     def _start(self, daemons: Iterable[Pod]) -> None:
         """Give pods of DaemonSets their devices before any other pod, whoever schedules them."""
         for pod in daemons:
-            ours = replace(pod, spec=replace(pod.spec, scheduler_name=self.cluster.scheduler_name))
+            ours = replace(pod, spec=replace(pod.spec, scheduler_name=min(self.cluster.scheduler_names)))
             self.cluster.apply(ours)
             result = schedule(self.cluster, [ours])
             self._daemon_steps += result.search_steps

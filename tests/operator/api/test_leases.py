@@ -209,3 +209,26 @@ def test_without_an_election_a_replica_leads_for_good() -> None:
     clock.advance(1e9)
 
     assert replica.is_leading
+
+
+@pytest.mark.parametrize("is_clean", [True, False])
+async def test_the_next_leader_knows_whether_the_lease_was_given_back(world: World, *, is_clean: bool) -> None:
+    await world.one.turn()
+    world.one.leadership.may_hand_over = is_clean
+    await world.one.election.release()
+
+    await world.two.turn()
+    world.clock.advance(1 if is_clean else LEASE_SECONDS + 1)
+    await world.two.turn()
+
+    assert (world.two.is_leading, world.two.leadership.was_handed_over) == (True, is_clean)
+
+
+async def test_a_leader_whose_lease_lapsed_counts_as_its_own_unclean_predecessor(world: World) -> None:
+    await world.one.turn()
+    assert world.one.leadership.was_handed_over
+
+    world.clock.advance(LEASE_SECONDS)
+    await world.one.turn()
+
+    assert not world.one.leadership.was_handed_over

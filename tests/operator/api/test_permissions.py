@@ -27,8 +27,9 @@ class Reviewing(ApiInMemory):
         return {"status": {"allowed": Permission(**{key: asked[key] for key in fields}) != self.denied}}
 
 
-def test_a_scheduler_needs_no_right_to_bind() -> None:
-    assert "create pods/binding in every namespace" not in of_roles("scheduler")
+def test_a_scheduler_needs_the_right_to_bind_only_for_plain_pods() -> None:
+    assert "create pods/binding in every namespace" in of_roles("scheduler")
+    assert "create pods/binding in every namespace" not in of_roles("scheduler", DRA_BIND_REQUESTS="all")
     assert "create bindrequests.scheduling.run.ai in every namespace" in of_roles("scheduler")
 
 

@@ -122,7 +122,8 @@ class InMemoryPods:
 
         await self._server.write(action, apply)
 
-    async def bind(self, pod: Pod, node: str) -> None:
+    async def bind(self, pod: Pod, node: str, version: str = "") -> None:
+        assert not version, "a BindRequest holds for every version of its pod"
         action = f"create pods/binding {pod.key}"
 
         def apply() -> None:

@@ -155,7 +155,7 @@ class World:
             self.server.all(BindRequest),
             self.server.all(ResourceClaim),
             {one.key: one for one in self.server.all(Pod)},
-            self.settings.scheduler_name,
+            self.settings.scheduler_names,
         )
         try:
             for leftover in remains.leftovers:

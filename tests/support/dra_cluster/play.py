@@ -12,7 +12,10 @@ from dra_cluster.witness import named_special_claim
 from dra_cluster.world import World
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
 ORDER = ("Namespace", "PriorityClass", "DeviceClass", "Node", "ResourceSlice", "ResourceClaimTemplate", "ResourceClaim")
@@ -95,6 +98,7 @@ class Play:
                 continue
             moved = {**raw, "metadata": {**raw["metadata"], "namespace": HOME}}
             requests[f"{HOME}/{raw['metadata']['name']}"] = read_as(BindRequest, moved)
+        requests |= self._direct_binds()
         pending = {}
         for pod in world.mirror.items(PODS, world.namespace):
             name = f"{HOME}/{pod['metadata']['name']}"
@@ -102,6 +106,20 @@ class Play:
             if message and not pod["spec"].get("nodeName"):
                 pending[name] = Pending(name, message)
         return Decisions(bind_requests=requests, pending=pending)
+
+    def _direct_binds(self) -> dict[str, BindRequest]:
+        """The decisions about pods that the scheduler has bound itself, as the BindRequests that they stand for."""
+        found = {}
+        for body in self._pods:
+            name = body["metadata"]["name"]
+            raw, node = self._world.find_pod(name), self._world.node_of(name)
+            if node and not body["spec"].get("nodeName"):
+                pod = read_as(Pod, {**raw, "metadata": {**raw["metadata"], "namespace": HOME}})
+                assignment = Assignment(pod=pod, node=node)
+                has_request = self._world.request(name).get("spec", {}).get("podUID") == pod.metadata.uid
+                if assignment.is_plain and not has_request:
+                    found[f"{HOME}/{name}"] = bind_request(assignment)
+        return found
 
     def _create(self, body: Json) -> Json:
         """Creates an object of a case, and returns it; its namespace is the test's own."""

@@ -59,9 +59,9 @@ def _bound(pod: Json, place: Place, state: State) -> Finding:
     if node not in place.nodes:
         problems.append(f"expected to be bound to {' or '.join(place.nodes)}, is {node or 'unbound'}")
     request = state.bind_requests.get(name, {})
-    if request.get("spec", {}).get("selectedNode") != node:
+    if place.devices and request.get("spec", {}).get("selectedNode") != node:
         problems.append("no BindRequest names this node")
-    if (request.get("status") or {}).get("phase") != "Succeeded":
+    if request and (request.get("status") or {}).get("phase") != "Succeeded":
         problems.append("its BindRequest has not succeeded")
     served, offered = _from_plugin(pod), _offered_by_plugin(state, node)
     if sum(_from_plugin(one) for one in state.pods.values() if node_of(one) == node) > offered:
@@ -71,7 +71,8 @@ def _bound(pod: Json, place: Place, state: State) -> Finding:
     if place.devices and not state.claims_of(pod):
         problems.append("has no claim")
     how = f", {served} {RESOURCE} from its device plugin" if served else ""
-    return Finding(f"{name}: bound to {node}{how}; BindRequest Succeeded", tuple(problems))
+    way = "BindRequest Succeeded" if request else "no BindRequest needed"
+    return Finding(f"{name}: bound to {node}{how}; {way}", tuple(problems))
 
 
 def _reserved(pod: Json, place: Place, state: State) -> Finding:

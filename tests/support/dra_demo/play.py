@@ -95,7 +95,7 @@ def _is_there(name: str, place: Place, state: State) -> bool:
     if not place.nodes:
         return scheduled_condition(pod).get("reason") == "Unschedulable"
     status = state.bind_requests.get(name, {}).get("status") or {}
-    return bool(node_of(pod)) and status.get("phase") == "Succeeded"
+    return bool(node_of(pod)) and (not place.devices or status.get("phase") == "Succeeded")
 
 
 def _account(account: ApiClient) -> Finding:

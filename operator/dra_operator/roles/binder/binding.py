@@ -11,10 +11,10 @@ from dra_binder.binder import Ending, Unfinished
 from dra_binder.sweep import sweep
 from dra_binder.undo import Leftover
 from dra_kube.errors import ApiError
+from dra_operator.concurrency import Slot, Slots
 from dra_operator.logs import log
 from dra_operator.metrics import BIND_SECONDS, BINDING, BINDS
 from dra_operator.pacing import Clock
-from dra_operator.roles.binder.concurrency import Slot, Slots
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub
 from dra_scheduling.model.bindrequests import BindRequest
@@ -190,7 +190,7 @@ class Binding:
         requests = {one.key: one for uid in waiting for one in self._view.bind_requests_of_pod(uid)}
         keys = {key for claim in claims.values() for key, _ in consumer_keys(claim)}
         pods = {key: pod for key in keys if (pod := self._view.pod(key)) is not None}
-        found = sweep(requests.values(), claims.values(), pods, self._view.scheduler_name)
+        found = sweep(requests.values(), claims.values(), pods, self._view.scheduler_names)
         return tuple(leftover for leftover in found.leftovers if leftover.uid in waiting)
 
     async def _clean(self, leftover: Leftover) -> None:

@@ -16,9 +16,9 @@ from dra_scheduling.wire import KubernetesObject, key_of
 class Rivals:
     """Knows which DeviceClasses unbound pods of other schedulers want devices of."""
 
-    def __init__(self, cache: Cache, scheduler_name: str) -> None:
+    def __init__(self, cache: Cache, scheduler_names: frozenset[str]) -> None:
         self._cache = cache
-        self._scheduler_name = scheduler_name
+        self._scheduler_names = scheduler_names
         self._pods_by_claim: InvertedIndex[ObjectKey] = InvertedIndex()
         self._pods_by_template: InvertedIndex[ObjectKey] = InvertedIndex()
         self._pods_by_resource: InvertedIndex[str] = InvertedIndex()
@@ -64,7 +64,7 @@ class Rivals:
         )
 
     def _pod_changed(self, pod: Pod) -> None:
-        is_ours = pod.spec.scheduler_name == self._scheduler_name
+        is_ours = pod.spec.scheduler_name in self._scheduler_names
         if is_ours or pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
             self._forget(pod.key)
             return

@@ -13,21 +13,18 @@ from dra_binder.undo import Leftover
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.api.events import BIND_FAILED, EventMessage, EventType, Recorder, Regarding
+from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
+from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, scheduled
 from dra_operator.api.leases import Leadership
+from dra_operator.concurrency import Slot
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
-from dra_operator.roles.binder.concurrency import Slot
-from dra_operator.roles.binder.ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
-
-SCHEDULED = "Scheduled"
-
 
 # The server's word after 429: a bind that has begun is cheaper to finish than to undo.
 PATIENCE = RetryPolicy(attempts=4, backoff=Backoff(0.0, 0.0), repeated=(ThrottledError,), most_asked=10.0)
@@ -62,9 +59,7 @@ class EventReport:
 
     def bound(self, request: BindRequest, pod: Pod) -> None:
         """Report that the pod is bound to its node."""
-        # Word for word what kube-scheduler writes: people and tools look for it.
-        message = f"Successfully assigned {pod.key} to {request.spec.selected_node}"
-        self._tell(pod, EventType.NORMAL, SCHEDULED, message)
+        self._recorder.tell(scheduled(pod, request.spec.selected_node))
 
     def waiting(self, request: BindRequest, pod: Pod, reason: str, cause: WaitCause) -> None:
         """Tell what has to be made ready first."""
@@ -73,8 +68,7 @@ class EventReport:
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         """Tell why the pod is not on its node."""
-        message = f"Could not bind to {request.spec.selected_node}: {reason}"
-        self._tell(pod, EventType.WARNING, BIND_FAILED, message)
+        self._recorder.tell(bind_failed(pod, request.spec.selected_node, reason))
 
     def _tell(self, pod: Pod, severity: EventType, reason: str, message: str) -> None:
         notice = EventMessage(regarding=Regarding.of(pod), severity=severity, reason=reason, message=message)
@@ -133,7 +127,7 @@ class BinderRole:
             )
 
         rules = BinderSettings(
-            scheduler_name=settings.scheduler_name,
+            scheduler_names=settings.scheduler_name,
             settle_seconds=settings.settle_seconds,
             binding_timeout_seconds=settings.binding_timeout_seconds,
         )

@@ -80,13 +80,13 @@ class ClusterView:
         self,
         cache: Cache,
         *,
-        scheduler_name: str,
+        scheduler_names: frozenset[str],
         progress: Callable[[], int],
         clock: Callable[[], float],
         features: Features = DEFAULT_FEATURES,
     ) -> None:
         self._cache = cache
-        self.scheduler_name = scheduler_name
+        self.scheduler_names = scheduler_names
         self._progress = progress
         self._clock = clock
         self._pools = PoolIndex(features)
@@ -100,7 +100,7 @@ class ClusterView:
         self._contended: dict[PoolKey, float] = {}
         # Pods of ours that went: their claims outlive them for a while, and are no sign of another scheduler.
         self._gone: OrderedDict[str, None] = OrderedDict()
-        self._rivals = Rivals(cache, scheduler_name)
+        self._rivals = Rivals(cache, scheduler_names)
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object that is in the cache."""
@@ -134,7 +134,7 @@ class ClusterView:
                 self._pools.remove(value.metadata.name)
             case Node():
                 self._pools.forget_node(value.name)
-            case Pod() if value.spec.scheduler_name == self.scheduler_name:
+            case Pod() if value.spec.scheduler_name in self.scheduler_names:
                 self._remember(value.metadata.uid)
             case _:
                 pass
@@ -274,7 +274,7 @@ class ClusterView:
         if uid in self._gone:
             return True
         pod = self.pod(key)
-        return pod is not None and pod.metadata.uid == uid and pod.spec.scheduler_name == self.scheduler_name
+        return pod is not None and pod.metadata.uid == uid and pod.spec.scheduler_name in self.scheduler_names
 
 
 def _asked_for(request: BindRequest) -> Iterator[DeviceID]:

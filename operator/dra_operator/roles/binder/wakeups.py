@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from collections.abc import Set as AbstractSet
 from contextlib import AbstractContextManager, contextmanager, suppress
 
-from dra_operator.roles.binder.concurrency import Slot
+from dra_operator.concurrency import Slot
 from dra_scheduling.model.ids import ObjectKey
 
 

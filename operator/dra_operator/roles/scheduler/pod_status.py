@@ -12,6 +12,7 @@ from collections.abc import Callable
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Backoff
+from dra_operator.api.binder_ports import POD_SCHEDULED
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import PODS
 from dra_operator.logs import log
@@ -22,7 +23,6 @@ from dra_scheduling.cycle.messages import NOMINATED
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
-CONDITION = "PodScheduled"
 UNSCHEDULABLE = "Unschedulable"
 # The API server itself says so, in its own words.
 GATED = "SchedulingGated"
@@ -167,11 +167,15 @@ class PodStatusWriter:
         PENDING.labels(summary).inc()
         told.pod, told.reason, told.message, told.summary = pod, reason, message, summary
         told.has_event_to_come = False
+        self._enqueue(told)
+        return told
+
+    def _enqueue(self, told: _Told) -> None:
+        uid = told.pod.metadata.uid
         if uid not in self._queued and not self._says_so(told):
             self._queued.add(uid)
             heapq.heappush(self._due, (told.write_after, uid))
             self._wake.set()
-        return told
 
     def _event(self, told: _Told, reason: str) -> None:
         now = self._clock()
@@ -185,11 +189,14 @@ class PodStatusWriter:
             )
         )
 
+    def _cached(self, told: _Told) -> Pod | None:
+        found = self._cache.get(Pod, told.pod.key)
+        return found if found is not None and found.metadata.uid == told.pod.metadata.uid else None
+
     def _present(self, told: _Told) -> PodCondition | None:
         """Return the condition that the pod has at this moment, as far as that is known."""
-        found = self._cache.get(Pod, told.pod.key)
-        pod = found if found is not None and found.metadata.uid == told.pod.metadata.uid else told.pod
-        return next((one for one in pod.status.conditions if one.type == CONDITION), None)
+        pod = self._cached(told) or told.pod
+        return next((one for one in pod.status.conditions if one.type == POD_SCHEDULED), None)
 
     def _says_so(self, told: _Told) -> bool:
         present = self._present(told)
@@ -198,28 +205,37 @@ class PodStatusWriter:
         return told.reason == GATED or present.message == told.message
 
     async def _write(self, told: _Told) -> None:
+        cached = self._cached(told)
+        if cached is not None and cached.spec.node_name:
+            self.forget(cached.metadata.uid)
+            return
         if self._says_so(told):
             return
         now = self._clock()
         told.writes += 1
         told.write_after = now + CONDITION_PAUSES.pause(told.writes)
         meta = told.pod.metadata
-        condition: Json = {"type": CONDITION, "status": "False", "reason": told.reason, "message": told.message}
+        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": told.reason, "message": told.message}
         before = self._present(told)
         if before is None or before.status != "False":
             condition["lastTransitionTime"] = timestamp()
         # The uid makes the server refuse the patch for another pod of that name.
         body: Json = {"metadata": {"uid": meta.uid}, "status": {"conditions": [condition]}}
+        if cached is not None:
+            # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
+            body["metadata"]["resourceVersion"] = cached.metadata.resource_version
         try:
             await self._api.request(
                 "PATCH", PODS.object_path(told.pod.key, "status"), body, content_type=STRATEGIC_PATCH
             )
             if told.has_event_to_come:
                 self._event(told, FAILED_SCHEDULING)
-        except (MissingError, ConflictError):
+        except MissingError:
             self.forget(meta.uid)
+        except ConflictError:
+            self._enqueue(told)
         except ApiError as error:
             _log.warning("could not write the condition of a pod", pod=str(told.pod.key), error=str(error))
-        if self._cache.get(Pod, told.pod.key) is None:
+        if self._cached(told) is None:
             # Nobody will tell when a pod goes that could not be read.
             self.forget(meta.uid)

@@ -1,24 +1,25 @@
-"""The role `scheduler`: the scheduling thread, and the writers of BindRequests and pod conditions."""
+"""The role `scheduler`: the scheduling thread, and the writers of BindRequests, Bindings and pod conditions."""
 
 import asyncio
 import time
 from collections.abc import Callable, Coroutine
+from functools import partial
 
-from dra_kube.api import Api, Json
-from dra_kube.errors import ApiError
-from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api.events import BIND_FAILED, Recorder
+from dra_kube.api import Api
+from dra_kube.resources import Kind
+from dra_operator.api.binder_ports import KubePods
+from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
 from dra_operator.api.leases import Leadership
-from dra_operator.api_resources import NODE_CLAIMS
-from dra_operator.logs import log
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
+from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread, Stop
+from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
@@ -30,7 +31,6 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import ClockDeadlines, SearchDeadlines
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.wire import KubernetesObject
@@ -39,9 +39,6 @@ WRITERS = 16
 NODE_CLAIM_WRITERS = 8
 UNWRITTEN = "BindRequestNotWritten"
 NODE_CLAIM_UNWRITTEN = "NodeClaimNotWritten"
-LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
-
-_log = log("scheduler")
 
 
 def steady_wall_clock() -> Clock:
@@ -63,19 +60,21 @@ class SchedulerRole:
         leadership: Leadership,
         clock: Clock,
         gate: LevelGate,
+        progress: Callable[[Kind], int],
         failed: Callable[[str], None],
     ) -> None:
         self._gate = gate
         self._level_wanted = asyncio.Event()
-        self._scheduler_name = settings.scheduler_name
+        self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
         self._cache = cache
-        self._api = api
+        self._takeover = Takeover(settings, api, cache, leadership, progress)
+        # Changes of leadership are counted: a decision of an earlier term may be older than another leader's Bindings.
+        self._term = self._taken_over = self._deciding = 0
         self._loop = asyncio.get_running_loop()
-        self._makes_nodes = settings.nodeclaims is NodeClaimsMode.OWN
         self._leadership_news = asyncio.Event()
         # What others make may be talked about; making it beside them would give every pod two nodes.
-        groups = frozenset((OWN_GROUP,)) if self._makes_nodes else None
+        groups = frozenset((OWN_GROUP,)) if settings.nodeclaims is NodeClaimsMode.OWN else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
         self._thread = SchedulingThread(
             _loop(_loop_settings(settings, groups), ClockDeadlines(clock), self._recording),
@@ -93,6 +92,9 @@ class SchedulerRole:
             Reports(ended=self._bind_request_written, refused=self._not_written),
             backoff_limit=settings.backoff_limit,
             may_write=lambda: leadership.is_leading,
+        )
+        self._plain = PlainPodBinder(
+            settings, KubePods(api), cache, recorder, Reports(ended=self._bind_request_written, refused=self._not_bound)
         )
         self._orders = NodeClaimWriter(
             api,
@@ -123,7 +125,7 @@ class SchedulerRole:
 
     def refused(self, pod: Pod, reason: str, message: str) -> None:
         """Say on a pod of ours why it is not placed."""
-        if pod.spec.scheduler_name == self._scheduler_name:
+        if pod.spec.scheduler_name in self._scheduler_names:
             self._status.refused(pod, reason, message)
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
@@ -131,67 +133,67 @@ class SchedulerRole:
         self._thread.start()
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
-        writers.append(self._disruptions.run())
+        writers += [self._disruptions.run(), self._plain.run()]
         return (self._tell_level(), self._tell_leadership(), self._status.run(), *writers)
 
     def leadership_changed(self) -> None:
         """Begin or stop to decide."""
+        self._term += 1
+        if not self._leadership.is_leading:
+            self._thread.inbox.put(LeadershipChanged(is_leading=False))
         self._leadership_news.set()
 
     async def stop(self, seconds: float) -> None:
         """End the thread; what it decided last and nobody has written holds no longer."""
+        binds = asyncio.create_task(self._plain.finish(seconds))
         if self._thread.is_alive():
             self._thread.inbox.put(Stop())
             await asyncio.to_thread(self._thread.join, seconds)
+        has_ended = await binds
+        is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
+        self._leadership.may_hand_over = has_ended and is_revoked
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
 
     def _bind_failed(self, request: BindRequest) -> None:
         pod = self._cache.get(Pod, request.pod_key)
         if pod is not None and pod.metadata.uid == request.pod_uid and not pod.spec.node_name:
-            node, reason = request.spec.selected_node, request.status.reason
-            self.refused(pod, BIND_FAILED, f"Could not bind to {node}: {reason}")
+            self._not_bound(pod, bind_failed(pod, request.spec.selected_node, request.status.reason).message)
+
+    def _not_bound(self, pod: Pod, message: str) -> None:
+        self.refused(pod, BIND_FAILED, message)
 
     async def _tell_level(self) -> None:
         while True:
             await self._level_wanted.wait()
             self._level_wanted.clear()
             await self._gate.wait()
+            self._deciding = self._taken_over
             self._thread.inbox.put(Level())
 
     async def _tell_leadership(self) -> None:
         while True:
             await self._leadership_news.wait()
             self._leadership_news.clear()
-            if self._leadership.is_leading and self._makes_nodes:
-                await self._look_at_node_claims()
-            self._thread.inbox.put(LeadershipChanged(self._leadership.is_leading))
+            term = self._term
+            if self._leadership.is_leading:
+                await self._takeover.run()
+            if self._leads_in(term):
+                self._taken_over = term
+                self._thread.inbox.put(LeadershipChanged(is_leading=True))
 
-    async def _look_at_node_claims(self) -> None:
-        """Take in every NodeClaim there is: what another replica wrote last may not have been seen yet.
-
-        With BindRequests that does no harm, which have the names of their pods; a second node for a pod would.
-        """
-
-        async def listed() -> Json:
-            return await self._api.request("GET", NODE_CLAIMS.path) if self._leadership.is_leading else {}
-
-        def failed(error: ApiError, _: int) -> None:
-            _log.warning("NodeClaims cannot be listed", error=str(error))
-
-        try:
-            answer = await retry(listed, LISTS, asyncio.sleep, failed=failed)
-        except ApiError as error:
-            _log.debug("there are no NodeClaims to list", error=str(error))
-            return
-        for item in answer.get("items") or ():
-            self._api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
+    def _leads_in(self, term: int) -> bool:
+        return term == self._term and self._leadership.is_leading
 
     def _decided(self, decisions: Decisions) -> None:
         for outcome in decisions.outcomes:
             self._status.decided(outcome)
-        for assignment in decisions.assignments:
-            self._writer.submit(assignment)
+        for group in decisions.bind_groups:
+            for assignment in group.members:
+                if self._plain.takes(group):
+                    self._plain.submit(assignment, partial(self._leads_in, self._deciding))
+                else:
+                    self._writer.submit(assignment)
         for order in decisions.node_claims:
             self._orders.submit(order)
         for claim in decisions.withdrawn:
@@ -238,7 +240,7 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
     )
     removes_nodes = settings.nodeclaims is NodeClaimsMode.OWN and settings.disruption
     return SchedulerSettings(
-        scheduler_name=settings.scheduler_name,
+        scheduler_names=settings.scheduler_name,
         features=settings.feature_gates,
         node_class_groups=groups,
         cooldown_seconds=settings.cooldown_seconds,

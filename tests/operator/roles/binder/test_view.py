@@ -42,7 +42,7 @@ class World:
     def __init__(self) -> None:
         self.clock = ManualClock()
         self.cache = Cache()
-        self.view = ClusterView(self.cache, scheduler_name=OURS, progress=lambda: 7, clock=self.clock)
+        self.view = ClusterView(self.cache, scheduler_names=frozenset({OURS}), progress=lambda: 7, clock=self.clock)
         self._version = 0
 
     def add(self, *values: KubernetesObject) -> None:

@@ -1,7 +1,7 @@
 import asyncio
 
 from dra_operating.loop import settle
-from dra_operator.roles.binder.concurrency import Slot, Slots
+from dra_operator.concurrency import Slot, Slots
 from dra_operator.roles.binder.wakeups import ChangeHub
 from dra_scheduling.model.ids import ObjectKey
 

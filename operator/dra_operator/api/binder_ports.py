@@ -10,9 +10,10 @@ from http import HTTPStatus
 from typing import TypeVar
 
 from dra_binder.ports import SELECTED_BY_BINDER
-from dra_kube.api import MERGE_PATCH, Api, Json
+from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
+from dra_operator.pacing import timestamp
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -26,6 +27,7 @@ from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, P
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read_as, write, write_value
 
 T = TypeVar("T", bound=KubernetesObject)
+POD_SCHEDULED = "PodScheduled"
 UNREADABLE = "Unreadable"
 
 
@@ -103,7 +105,7 @@ class KubeVolumes:
 
 
 class KubePods:
-    """`dra_binder.ports.Pods`."""
+    """`dra_binder.ports.Pods` and `PodBindings`."""
 
     __slots__ = ("_api",)
 
@@ -130,16 +132,31 @@ class KubePods:
         }
         await _patch(self._api, PODS.object_path(pod.key, "status"), body)
 
-    async def bind(self, pod: Pod, node: str) -> None:
-        """Bind the pod to the node."""
+    async def bind(self, pod: Pod, node: str, version: str = "") -> None:
+        """Bind the pod to the node; with a `version`, only while that is the pod's resourceVersion."""
         meta = pod.metadata
         body: Json = {
             "apiVersion": "v1",
             "kind": "Binding",
-            "metadata": {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid},
+            "metadata": {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid, "resourceVersion": version},
             "target": {"apiVersion": "v1", "kind": "Node", "name": node},
         }
         await self._api.request("POST", PODS.object_path(pod.key, "binding"), body)
+
+    async def touch(self, pod: Pod) -> None:
+        """Give an unbound pod a new resourceVersion, by the probe time of its condition PodScheduled."""
+        version = pod.metadata.resource_version
+        condition: Json = {"type": POD_SCHEDULED, "status": "False"}
+        # A patch that changes nothing keeps the version: if the time is there already, it is removed.
+        for probed in (timestamp(), None):
+            body: Json = {
+                "metadata": {"resourceVersion": version},
+                "status": {"conditions": [{**condition, "lastProbeTime": probed}]},
+            }
+            path = PODS.object_path(pod.key, "status")
+            answer = await self._api.request("PATCH", path, body, content_type=STRATEGIC_PATCH)
+            if answer["metadata"]["resourceVersion"] != version:
+                return
 
 
 class KubeBindRequests:

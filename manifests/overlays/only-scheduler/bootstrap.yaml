@@ -1,0 +1,97 @@
+# One more replica of the scheduler, which starts when nothing else can. It competes for the same Lease as the others,
+# so it needs the same settings.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-scheduler-bootstrap
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/component: bootstrap
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  replicas: 1
+  # Two pods cannot share the host's port.
+  strategy:
+    type: Recreate
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: bootstrap
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/component: bootstrap
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-scheduler
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      # A control-plane node of your cluster. A pod that names its node needs no scheduler.
+      nodeName: control-plane-1
+      # The pods of the network plugin and of kube-proxy may be waiting for this one.
+      hostNetwork: true
+      tolerations:
+        - operator: Exists
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.1.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: scheduler
+            - name: DRA_SCHEDULER_NAME
+              value: default-scheduler,dra-scheduler
+            # The API server on this node: the address of its Service needs kube-proxy.
+            - name: KUBERNETES_SERVICE_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            - name: KUBERNETES_SERVICE_PORT
+              value: "6443"
+            # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false. The
+            # binder needs the same.
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":10269"
+            - name: DRA_LOG_FORMAT
+              value: json
+          ports:
+            - name: http
+              containerPort: 10269
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests:
+              cpu: "1"
+              memory: 512Mi
+            limits:
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]

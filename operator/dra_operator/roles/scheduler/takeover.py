@@ -1,0 +1,110 @@
+"""What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late."""
+
+import asyncio
+from collections.abc import Callable, Iterator
+from functools import partial
+
+from dra_binder.direct import revoke_bindings
+from dra_kube.api import Api, Json
+from dra_kube.errors import ApiError
+from dra_kube.resources import Kind, Resource
+from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.api.binder_ports import KubePods
+from dra_operator.api.leases import Leadership
+from dra_operator.api_resources import BIND_REQUESTS, NODE_CLAIMS, PODS
+from dra_operator.logs import log
+from dra_operator.settings import NodeClaimsMode, Settings
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.freshness import list_metadata
+from dra_operator.watch.session import version_of
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Pod
+
+LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
+VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
+REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
+"""Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
+LOOK_SECONDS = 0.02
+
+_log = log("scheduler")
+
+
+class Takeover:
+    """`progress` returns the resource version up to which every change of a kind is in the cache."""
+
+    def __init__(
+        self, settings: Settings, api: Api, cache: Cache, leadership: Leadership, progress: Callable[[Kind], int]
+    ) -> None:
+        self._settings = settings
+        self._api = api
+        self._cache = cache
+        self._leadership = leadership
+        self._progress = progress
+
+    async def run(self) -> None:
+        """Return when it is safe to decide, or when this replica has stopped leading."""
+        if self._settings.nodeclaims is NodeClaimsMode.OWN:
+            await self._learn_node_claims()
+        if not self._settings.leader_elect:
+            # The process has only just listed everything.
+            return
+        await self._catch_up(BIND_REQUESTS)
+        await self._catch_up_with_pods()
+        if not self._leadership.was_handed_over:
+            pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
+            if any(await asyncio.gather(*(self._revoke(pods) for _ in range(self._settings.bind_concurrency)))):
+                await self._catch_up_with_pods()
+
+    def _may_be_in_flight(self, pod: Pod) -> bool:
+        spec = pod.spec
+        is_excluded = spec.node_name or spec.resource_claims or spec.scheduling_gates or pod.metadata.is_deleting
+        return spec.scheduler_name in self._settings.scheduler_name and not is_excluded
+
+    async def _revoke(self, pods: Iterator[Pod]) -> int:
+        """Revoke the Bindings of pods; return how many of them may have been bound first."""
+        unknown = 0
+        for pod in pods:
+            if not self._leadership.is_leading:
+                break
+            try:
+                unknown += not await retry(
+                    partial(revoke_bindings, KubePods(self._api), pod), REVOCATIONS, asyncio.sleep
+                )
+            except ApiError as error:
+                unknown += 1
+                _log.warning("could not revoke the last leader's Bindings", pod=str(pod.key), error=str(error))
+        return unknown
+
+    async def _catch_up_with_pods(self) -> None:
+        for name in sorted(self._settings.scheduler_name):
+            await self._catch_up(PODS, f"spec.schedulerName={name}")
+
+    async def _catch_up(self, resource: Resource, selector: str = "") -> None:
+        """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
+
+        async def newest() -> int:
+            if not self._leadership.is_leading:
+                return 0
+            return max([version_of(item) async for item in list_metadata(self._api, resource, selector)], default=0)
+
+        version = await retry(newest, VERSIONS, asyncio.sleep, failed=_list_failed)
+        while self._leadership.is_leading and self._progress(resource.kind) < version:  # noqa: ASYNC110  once a term
+            await asyncio.sleep(LOOK_SECONDS)
+
+    async def _learn_node_claims(self) -> None:
+        """Take in every NodeClaim there is, so that no pod gets a second node."""
+
+        async def listed() -> Json:
+            return await self._api.request("GET", NODE_CLAIMS.path) if self._leadership.is_leading else {}
+
+        try:
+            answer = await retry(listed, LISTS, asyncio.sleep, failed=_list_failed)
+        except ApiError as error:
+            _log.debug("there are no NodeClaims to list", error=str(error))
+            return
+        for item in answer.get("items") or ():
+            self._api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
+
+
+def _list_failed(error: ApiError, _: int) -> None:
+    _log.warning("cannot take over yet", error=str(error))

@@ -1,0 +1,58 @@
+import asyncio
+import time
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.values import pod
+from dra_operating.api import ApiInMemory
+from dra_operating.loop import settle
+from dra_operating.objects import at, raw
+from dra_operator.api.leases import Leadership
+from dra_operator.api_resources import BIND_REQUESTS, PODS
+from dra_operator.roles.scheduler.takeover import Takeover
+from dra_operator.settings import Role, Settings
+from dra_operator.watch.cache import Cache
+
+NEWEST = 70
+KNOWN = (
+    pod("plain"),
+    pod("bound", node_name="n1"),
+    pod("with-claim", claims={"gpu": "gpu"}),
+    replace(pod("theirs"), spec=replace(pod("theirs").spec, scheduler_name="other")),
+)
+
+
+class Replica:
+    def __init__(self) -> None:
+        self.api, cache = ApiInMemory(), Cache()
+        for one in KNOWN:
+            cache.put(at(one, NEWEST))
+            self.api.put(PODS.object_path(one.key), raw(one))
+        ours = f"{PODS.path}?limit=500&fieldSelector=spec.schedulerName%3Ddra-scheduler"
+        self.api.objects |= {ours: {"items": [raw(KNOWN[1], NEWEST)]}, f"{BIND_REQUESTS.path}?limit=500": {}}
+        self.progress = NEWEST
+        self.leadership = Leadership(Role.SCHEDULER, lambda _: None, time.monotonic)
+        self.leadership.take()
+        self.takeover = Takeover(Settings(leader_elect=True), self.api, cache, self.leadership, lambda _: self.progress)
+
+
+async def test_a_new_leader_waits_for_its_watch_to_show_the_last_binding() -> None:
+    replica = Replica()
+    replica.progress = NEWEST - 1
+    takeover = asyncio.create_task(replica.takeover.run())
+    await settle()
+    assert not takeover.done()
+
+    replica.progress = NEWEST
+    await takeover
+
+
+@pytest.mark.parametrize(("was_handed_over", "touched"), [(True, []), (False, ["plain"])])
+async def test_only_bindings_that_may_be_on_their_way_are_revoked(*, was_handed_over: bool, touched: list[str]) -> None:
+    replica = Replica()
+    replica.leadership.was_handed_over = was_handed_over
+
+    await replica.takeover.run()
+
+    assert [path.split("/")[-2] for verb, path, _ in replica.api.calls if verb == "patch"] == touched
