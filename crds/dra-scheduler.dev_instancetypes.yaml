@@ -175,6 +175,11 @@ spec:
                   x-kubernetes-validations:
                     - message: expected cpu and memory
                       rule: "'cpu' in self && 'memory' in self"
+                declaredFeatures:
+                  description: What kubelet will list in the node's status.declaredFeatures. Pods that need other features are not planned on it.
+                  type: array
+                  maxItems: 128
+                  items: {type: string, maxLength: 253, pattern: '^[A-Z][a-zA-Z0-9]*(/[a-zA-Z][a-zA-Z0-9]*)?$'}
                 overhead:
                   description: What the system, the kubelet and eviction thresholds keep of it for themselves.
                   type: object

@@ -5,7 +5,7 @@ assignments:
   required: {node: [a2, b1]}
   preferred: {node: b1}
 pending:
-  impossible: {message: "outside of required node affinity"}
+  impossible: {message: "node(s) didn't match Pod's node affinity/selector: required affinity"}
 ---
 apiVersion: v1
 kind: Node

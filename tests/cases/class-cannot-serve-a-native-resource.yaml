@@ -5,7 +5,7 @@ offline: the API server refuses such a class
 assignments:
   small: {node: n1}
 pending:
-  large: {message: insufficient cpu}
+  large: {message: Insufficient cpu}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

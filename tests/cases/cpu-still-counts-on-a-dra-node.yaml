@@ -4,7 +4,7 @@ shows: free devices do not help where cpu is short
 assignments:
   first: {node: n1, extended: 1}
 pending:
-  second: {message: "insufficient cpu, needs 10", reasons: {InsufficientResource: 1}}
+  second: {message: "Insufficient cpu, needs 10", reasons: {InsufficientResource: 1}}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -11,7 +11,7 @@ assignments:
   p6: {node: dra, extended: 1}
   p7: {node: dra, extended: 1}
 pending:
-  six: {message: [insufficient example.com/gpu, needs 6 matching free devices]}
+  six: {message: [Insufficient example.com/gpu, needs 6 matching free devices]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -4,7 +4,7 @@ shows: where a device plugin and a DRA pool serve one name, the plugin does, and
 assignments:
   first: {node: n1}
 pending:
-  second: {message: insufficient example.com/gpu}
+  second: {message: Insufficient example.com/gpu}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

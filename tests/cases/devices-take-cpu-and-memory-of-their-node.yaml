@@ -14,7 +14,7 @@ assignments:
           mapping: [{name: cpu, quantity: "8"}]
           overhead: [{name: memory, perPod: 1Gi, perContainer: 512Mi}]
 pending:
-  second: {message: ['insufficient cpu, needs 9', '5 free at most'], reasons: {InsufficientResource: 1}}
+  second: {message: ['Insufficient cpu, needs 9', '5 free at most'], reasons: {InsufficientResource: 1}}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -5,7 +5,7 @@ assignments:
   a: {node: [n1, n2]}
   b: {node: [n1, n2]}
 pending:
-  c: {message: "on 2: without free host port 8443/TCP", reasons: {HostPortTaken: 2}}
+  c: {message: "on 2: node(s) didn't have free ports for the requested pod ports: 8443/TCP", reasons: {HostPortTaken: 2}}
 ---
 apiVersion: v1
 kind: Node

@@ -4,9 +4,9 @@ shows: huge pages, ephemeral storage, the number of pods and unknown scalars are
 assignments:
   a-huge: {node: n1}
 pending:
-  b-huge: {message: insufficient hugepages-2Mi}
-  disk: {message: insufficient ephemeral-storage}
-  z-last: {message: too many pods}
+  b-huge: {message: Insufficient hugepages-2Mi}
+  disk: {message: Insufficient ephemeral-storage}
+  z-last: {message: Too many pods}
 ---
 apiVersion: v1
 kind: Node

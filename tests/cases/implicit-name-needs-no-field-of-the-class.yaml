@@ -11,7 +11,7 @@ assignments:
           containerMappings:
           - {containerName: main, resourceName: deviceclass.resource.kubernetes.io/small, requestName: container-0-request-0}
 pending:
-  lost: {message: "insufficient deviceclass.resource.kubernetes.io/absent: no node resource and no DeviceClass serves it"}
+  lost: {message: "Insufficient deviceclass.resource.kubernetes.io/absent: no node resource and no DeviceClass serves it"}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

@@ -1,8 +1,8 @@
 apiVersion: cases.dra-scheduler.dev/v1
 kind: Case
-shows: a name that neither the node nor a class knows is an insufficient resource, named as such
+shows: a name that neither the node nor a class knows is an Insufficient resource, named as such
 pending:
-  trainer: {message: "insufficient example.com/unheard-of", reasons: {ResourceNotServed: 1}}
+  trainer: {message: "Insufficient example.com/unheard-of", reasons: {ResourceNotServed: 1}}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

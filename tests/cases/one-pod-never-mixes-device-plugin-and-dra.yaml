@@ -2,7 +2,7 @@ apiVersion: cases.dra-scheduler.dev/v1
 kind: Case
 shows: a pod that wants more than either mechanism has alone fits nowhere, on one node or two
 pending:
-  six: {message: ["0/2 nodes fit", "insufficient example.com/gpu, needs 6 (4 free at most)", needs 6 matching free devices (at most 4 free)]}
+  six: {message: ["0/2 nodes fit", "Insufficient example.com/gpu, needs 6 (4 free at most)", needs 6 matching free devices (at most 4 free)]}
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass

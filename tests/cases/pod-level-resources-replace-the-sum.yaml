@@ -4,7 +4,7 @@ shows: resources of the pod as a whole count instead of those of its containers
 assignments:
   whole: {node: n1}
 pending:
-  next: {message: insufficient cpu}
+  next: {message: Insufficient cpu}
 ---
 apiVersion: v1
 kind: Node

@@ -4,7 +4,7 @@ shows: the greatest init container or the sum of containers and sidecars counts,
 assignments:
   fits: {node: n1}
 pending:
-  too-large: {message: "insufficient cpu, needs 17"}
+  too-large: {message: "Insufficient cpu, needs 17"}
 ---
 apiVersion: v1
 kind: Node

@@ -92,3 +92,25 @@ def test_a_real_server_gives_the_same_verdict(api: ApiClient, verdict: str, fram
     else:
         with pytest.raises(ApiError, match="422 Invalid"):
             api.request("POST", path, body)
+
+
+PARTITION = "devices: [{name: d, attributes: {%s}, consumesCounters: [{counterSet: s, counters: {m: {value: 1}}}]}]"
+
+
+@pytest.mark.parametrize(
+    ("part", "fault"),
+    [
+        ("skipNodeOperations: [NodePrepareResources, NodeUnprepareResources]", ""),
+        ("skipNodeOperations: [NodePrepareResources]", "to be skipped together"),
+        ("skipNodeOperations: [All]", "got All"),
+        ("partitionTypeAttribute: d.org/size, " + PARTITION % "size: {string: half}", ""),
+        ("partitionTypeAttribute: d.org/size, " + PARTITION % "size: {int: 1}", "expected a string"),
+        ("partitionTypeAttribute: size, " + PARTITION % "size: {string: half}", "with a domain"),
+        ("partitionTypeAttribute: d.org/size", "consume counters"),
+    ],
+)
+def test_check_validates_the_alpha_fields_of_a_slice(part: str, fault: str) -> None:
+    body = manifest("slice", f"allNodes: true, {part}")
+    findings = json.loads(dra("check", "-", "-o", "json", text=json.dumps(body)).out)
+
+    assert [fault in str(one) for one in findings if one["severity"] == "error"] == ([True] if fault else [])

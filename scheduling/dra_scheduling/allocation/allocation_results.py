@@ -66,6 +66,7 @@ def _result(alternative: Alternative, pool: PoolOnNode, number: int) -> DeviceRe
         binding_failure_conditions=device.binding_failure_conditions,
         share_id="" if is_share else None,
         consumed_capacity=dict(_consumed(alternative, pool, number)) if is_share else {},
+        skip_node_operations=pool.skipped_operations(number),
     )
 
 

@@ -64,6 +64,7 @@ def _beside(pool: PoolOnNode, number: int) -> tuple[object, ...]:
     device = pool.device(number)
     return (
         pool.placement(number),
+        pool.skipped_operations(number),
         device.allow_multiple_allocations,
         device.binds_to_node,
         device.binding_conditions,

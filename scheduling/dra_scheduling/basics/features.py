@@ -1,4 +1,4 @@
-"""Which features of DRA are offered, as one value: named by the feature gates of Kubernetes.
+"""Which features are offered, as one value: named by the feature gates of Kubernetes.
 
 What is stable or beta and on in Kubernetes 1.37 is on; alpha features are switched on by name. What needs a feature
 that is off is refused by that name instead of being misread.
@@ -20,6 +20,10 @@ FRACTIONAL_RANGE = "DRAFractionalCapacityRange"
 COMPATIBILITY_GROUPS = "DRADeviceCompatibilityGroups"
 DERIVED_ATTRIBUTES = "DRADerivedAttributes"
 NODE_ALLOCATABLE = "DRANodeAllocatableResources"
+OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
+PARTITION_TYPES = "DRAPartitionableDevicesType"
+WORKLOAD_CLAIMS = "DRAWorkloadResourceClaims"
+COMPARISON_OPERATORS = "TaintTolerationComparisonOperators"
 
 ON_BY_DEFAULT = frozenset(
     {
@@ -33,10 +37,20 @@ ON_BY_DEFAULT = frozenset(
         FRACTIONAL_RANGE,
     }
 )
-ALPHA = frozenset({LIST_ATTRIBUTES, COMPATIBILITY_GROUPS, DERIVED_ATTRIBUTES, NODE_ALLOCATABLE})
+ALPHA = frozenset(
+    {
+        LIST_ATTRIBUTES,
+        COMPATIBILITY_GROUPS,
+        DERIVED_ATTRIBUTES,
+        NODE_ALLOCATABLE,
+        OPTIONAL_NODE_OPERATIONS,
+        PARTITION_TYPES,
+        COMPARISON_OPERATORS,
+    }
+)
 SWITCHABLE = (ON_BY_DEFAULT | ALPHA) - {FRACTIONAL_RANGE}
 """Amounts are exact whatever Kubernetes does, so there is nothing to switch about fractional ranges."""
-KNOWN = SWITCHABLE | {FRACTIONAL_RANGE}
+KNOWN = SWITCHABLE | {FRACTIONAL_RANGE, WORKLOAD_CLAIMS}
 
 
 class Features(msgspec.Struct, frozen=True):
@@ -57,7 +71,7 @@ class Features(msgspec.Struct, frozen=True):
             if wanted == (name in gates):
                 continue
             if name not in SWITCHABLE:
-                raise ValueError(f"feature gate {name} is always on here")
+                raise ValueError(f"feature gate {name} is always {'off' if wanted else 'on'} here")
             gates ^= {name}
         return cls(frozenset(gates))
 

@@ -7,7 +7,7 @@ KEP-5517 (what devices take of the node).
 from collections.abc import Callable, Iterable, Mapping
 
 from dra_scheduling.basics.resources import CPU, HUGEPAGES_PREFIX, PODS, Resources, base_units
-from dra_scheduling.model.pods import Container, NodeAllocatableResourceClaimStatus, Pod, ResourceRequirements
+from dra_scheduling.model.pods import Container, NodeAllocatableResourceClaimStatus, Pod
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
 SIDECAR_POLICY = "Always"
@@ -20,10 +20,19 @@ def pod_requests(pod: Pod, of_claims: Iterable[NodeAllocatableResourceClaimStatu
     `of_claims` is what its devices take of the node. Pod-level requests replace what containers and claims take;
     overhead is added.
     """
-    total = taken_by_containers(pod, container_requests)
+    total = with_claims(taken_by_containers(pod, container_requests), of_claims)
+    return with_overhead(total | pod_level_requests(pod), pod)
+
+
+def with_claims(total: dict[str, int], of_claims: Iterable[NodeAllocatableResourceClaimStatus]) -> dict[str, int]:
+    """Add what devices take of the node to a total in nano units, and return it."""
     for name, nano in taken_by_claims(of_claims).items():
         total[name] = total.get(name, 0) + nano
-    _apply_pod_level(total, pod.spec.resources)
+    return total
+
+
+def with_overhead(total: dict[str, int], pod: Pod) -> Resources:
+    """Add the overhead and the pod itself to a total in nano units, and return it in base units."""
     _add(total, pod.spec.overhead)
     total[PODS] = NANO_PER_UNIT
     return base_units(total)
@@ -45,12 +54,12 @@ def taken_by_containers(pod: Pod, wanted_by: Callable[[Container], Mapping[str, 
         if is_sidecar(container):
             _add(total, wanted)
             _add(sidecars, wanted)
-            _raise_to(worst, sidecars)
+            raise_to(worst, sidecars)
         else:
             moment = dict(sidecars)
             _add(moment, wanted)
-            _raise_to(worst, moment)
-    _raise_to(total, worst)
+            raise_to(worst, moment)
+    raise_to(total, worst)
     return total
 
 
@@ -80,23 +89,24 @@ def _add(total: dict[str, int], more: Mapping[str, Quantity]) -> None:
         total[name] = total.get(name, 0) + quantity.nano
 
 
-def _raise_to(total: dict[str, int], least: Mapping[str, int]) -> None:
+def raise_to(total: dict[str, int], least: Mapping[str, int]) -> None:
+    """Raise each amount of the total to at least the one given."""
     for name, nano in least.items():
-        if nano > total.get(name, 0):
+        if nano >= total.get(name, 0):
             total[name] = nano
 
 
-def _apply_pod_level(total: dict[str, int], resources: ResourceRequirements) -> None:
-    """Let pod-level requests replace the containers' sum.
+def pod_level_requests(pod: Pod) -> dict[str, int]:
+    """Return the pod-level requests, which replace the containers' sum, in nano units.
 
-    A pod-level limit alone counts only for a resource that no container asks for: that is how the server defaults it.
+    A limit alone counts for hugepages and for what no container asks for: that is how the server defaults it.
     """
-    for name, quantity in resources.limits.items():
-        if is_pod_level(name):
-            total.setdefault(name, quantity.nano)
-    for name, quantity in resources.requests.items():
-        if is_pod_level(name):
-            total[name] = quantity.nano
+    resources = pod.spec.resources
+    if not (resources.requests or resources.limits):
+        return {}
+    summed = POD_LEVEL_RESOURCES.intersection(taken_by_containers(pod, container_requests))
+    limits = {name: quantity for name, quantity in resources.limits.items() if name not in summed}
+    return {name: quantity.nano for name, quantity in (limits | resources.requests).items() if is_pod_level(name)}
 
 
 def is_pod_level(name: str) -> bool:

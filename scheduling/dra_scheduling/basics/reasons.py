@@ -91,7 +91,7 @@ def nearest_of(refusals: Iterable[Refusal]) -> Refusal:
 
 
 def one_line(folded: tuple[FoldedReason, ...], nodes: int) -> str:
-    """Return the sentence that a person reads on a pending pod: `0/5 nodes fit: on 3: insufficient cpu; ...`."""
+    """Return the sentence that a person reads on a pending pod: `0/5 nodes fit: on 3: Insufficient cpu; ...`."""
     whole_pod = [reason.message for reason in folded if reason.nodes == 0]
     if whole_pod:
         return without_repeated_hints("; ".join(whole_pod), folded)

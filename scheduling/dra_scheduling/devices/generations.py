@@ -3,11 +3,24 @@
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from typing import TypeVar
 
-from dra_scheduling.basics.features import COMPATIBILITY_GROUPS, PARTITIONABLE_DEVICES, Features
+from dra_scheduling.basics.features import (
+    COMPATIBILITY_GROUPS,
+    OPTIONAL_NODE_OPERATIONS,
+    PARTITIONABLE_DEVICES,
+    Features,
+)
 from dra_scheduling.devices.compatibility_groups import has_groups
-from dra_scheduling.devices.indexed_slice import EVERY_NODE, IndexedSlice, NodePlace, Placements, Reach, reached_from
+from dra_scheduling.devices.indexed_slice import (
+    EVERY_NODE,
+    IndexedSlice,
+    NodePlace,
+    Placements,
+    Reach,
+    SliceOnNode,
+    reached_from,
+)
 from dra_scheduling.devices.ledger import CounterKey, TakenDevices
-from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem, SliceOnNode
+from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import CounterBook, CounterState
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import Device
@@ -53,7 +66,7 @@ class Generation:
         self._drawers: dict[str, list[str]] | None = None
         self.anchored: dict[str, dict[str, IndexedSlice]] = {}
         self.wide: dict[Placements, dict[str, IndexedSlice]] = {}
-        self.views: dict[tuple[tuple[str, int], ...], PoolOnNode] = {}
+        self.views: dict[tuple[bool, tuple[tuple[str, int], ...]], PoolOnNode] = {}
 
     def add(self, indexed_slice: IndexedSlice) -> None:
         """Take in a slice that is not there yet."""
@@ -151,10 +164,11 @@ class Generation:
             if reached:
                 seen += [(indexed_slice, reached & indexed_slice.everything) for indexed_slice in slices.values()]
         seen = sorted((pair for pair in seen if pair[1]), key=lambda pair: pair[0].name)
-        content = tuple((indexed_slice.name, mask) for indexed_slice, mask in seen)
+        can_skip = OPTIONAL_NODE_OPERATIONS in place.declared_features
+        content = (can_skip, tuple((indexed_slice.name, mask) for indexed_slice, mask in seen))
         found = self.views.get(content)
         if found is None:
-            found = self.views[content] = PoolOnNode(pool.key, pool, _line_up(seen), pool.features)
+            found = self.views[content] = PoolOnNode(pool.key, pool, _line_up(seen, place), pool.features)
         return found
 
     def _leave_home(self, name: str, indexed_slice: IndexedSlice) -> None:
@@ -308,10 +322,13 @@ def _take_out(groups: dict[K, dict[str, IndexedSlice]], key: K, indexed_slice: I
         del groups[key]
 
 
-def _line_up(seen: list[tuple[IndexedSlice, int]]) -> tuple[SliceOnNode, ...]:
+def _line_up(seen: list[tuple[IndexedSlice, int]], place: NodePlace) -> tuple[SliceOnNode, ...]:
+    can_skip = OPTIONAL_NODE_OPERATIONS in place.declared_features
     slice_views, offset = [], 0
     for indexed_slice, mask in seen:
-        slice_views.append(SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset))
+        slice_views.append(
+            SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset, can_skip_operations=can_skip)
+        )
         offset += len(indexed_slice.devices)
     return tuple(slice_views)
 

@@ -9,6 +9,7 @@ from dra_scheduling.basics.features import (
     BINDING_CONDITIONS,
     COMPATIBILITY_GROUPS,
     DEVICE_TAINTS,
+    OPTIONAL_NODE_OPERATIONS,
     PARTITIONABLE_DEVICES,
     Features,
 )
@@ -37,6 +38,7 @@ class NodePlace(msgspec.Struct, frozen=True):
 
     name: str
     labels: dict[str, str]
+    declared_features: tuple[str, ...] = ()
 
 
 class Reach(msgspec.Struct, frozen=True):
@@ -145,7 +147,6 @@ class IndexedSlice:
         "shareable",
         "taints",
         "takes_of_node",
-        "unusable",
     )
 
     def __init__(self, content: ResourceSlice, features: Features, rules: Iterable[DeviceTaintRule] = ()) -> None:
@@ -171,9 +172,8 @@ class IndexedSlice:
                 self.memberships = tuple(memberships_of(device) for device in spec.devices)
         self.takes_of_node = any(device.node_allocatable_resources for device in spec.devices)
         self.needs = unmet_needs(spec.devices, features)
-        self.unusable = 0
-        for mask in self.needs.values():
-            self.unusable |= mask
+        if spec.skip_node_operations and not features.has(OPTIONAL_NODE_OPERATIONS):
+            self.needs[OPTIONAL_NODE_OPERATIONS] = self.everything
         self.taints: dict[int, tuple[SliceTaints, ...]] = {}
         self.follow(rules)
         self._answers: dict[Program, tuple[int, int, int]] = {}
@@ -261,6 +261,25 @@ class IndexedSlice:
         except EvaluationError as error:
             return error_text(error, view)
         return ""
+
+
+class SliceOnNode(msgspec.Struct, frozen=True, kw_only=True):
+    """A slice of the pool of which the node reaches the devices in `visible`; its bits start at `offset`."""
+
+    indexed_slice: IndexedSlice
+    visible: int
+    offset: int
+    can_skip_operations: bool = False
+    """Whether the node declares that its kubelet honours `skipNodeOperations`."""
+
+    @property
+    def needs(self) -> dict[str, int]:
+        """The devices that need each feature which is off, in the scheduler or on this node."""
+        needs = self.indexed_slice.needs
+        skips = self.indexed_slice.content.spec.skip_node_operations
+        if not skips or self.can_skip_operations or OPTIONAL_NODE_OPERATIONS in needs:
+            return needs
+        return {**needs, f"{OPTIONAL_NODE_OPERATIONS} of the node": self.visible}
 
 
 def ignored_selectors(content: ResourceSlice) -> tuple[NodeSelector, ...]:

@@ -14,7 +14,12 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
 from dra_scheduling.devices.consumable_capacity import Amounts, portion, room, satisfies
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
-from dra_scheduling.devices.indexed_slice import MAX_KEPT_ANSWERS, DevicePlacement, IndexedSlice, SliceTaints
+from dra_scheduling.devices.indexed_slice import (
+    MAX_KEPT_ANSWERS,
+    DevicePlacement,
+    SliceOnNode,
+    SliceTaints,
+)
 from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger, TakenDevices
 from dra_scheduling.devices.partitionable_devices import CounterState
 from dra_scheduling.devices.pool_signature import (
@@ -67,14 +72,6 @@ class PoolState(Protocol):
 @lru_cache(maxsize=4096)
 def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) -> AvailabilitySignature:
     return AvailabilitySignature(spendings, companies)
-
-
-class SliceOnNode(msgspec.Struct, frozen=True, kw_only=True):
-    """A slice of the pool of which the node reaches the devices in `visible`; its bits start at `offset`."""
-
-    indexed_slice: IndexedSlice
-    visible: int
-    offset: int
 
 
 class PoolOnNode:
@@ -260,7 +257,7 @@ class PoolOnNode:
         """Return how many devices of the mask need each feature that is off."""
         counts: dict[str, int] = {}
         for slice_view in self.slice_views:
-            for name, devices in slice_view.indexed_slice.needs.items():
+            for name, devices in slice_view.needs.items():
                 count = (mask & (devices << slice_view.offset)).bit_count()
                 if count:
                     counts[name] = counts.get(name, 0) + count
@@ -293,6 +290,10 @@ class PoolOnNode:
         slice_view, inner = self._place(number)
         return slice_view.indexed_slice.placement(inner)
 
+    def skipped_operations(self, number: int) -> tuple[str, ...]:
+        """Return the `skipNodeOperations` of the slice of the device behind a bit."""
+        return self._place(number)[0].indexed_slice.content.spec.skip_node_operations
+
     def _place(self, number: int) -> tuple[SliceOnNode, int]:
         slice_view = self.slice_views[bisect_right(self._offsets, number) - 1]
         return slice_view, number - slice_view.offset
@@ -317,7 +318,7 @@ class PoolOnNode:
         closed = 0
         taints: dict[SliceTaints, int] = {}
         for slice_view in self.slice_views:
-            closed |= slice_view.indexed_slice.unusable << slice_view.offset
+            closed |= reduce(or_, slice_view.needs.values(), 0) << slice_view.offset
             if slice_view.indexed_slice.taints:
                 for taint, devices in slice_view.indexed_slice.closed_to(wish.tolerations).items():
                     taints[taint] = taints.get(taint, 0) | devices << slice_view.offset

@@ -35,7 +35,7 @@ def split(requests: Resources, offered: AbstractSet[str], index: ClassIndex) -> 
     for name in sorted(extended_names(requests) - offered):
         item = index.serving(name)
         if item is None:
-            message = f"insufficient {name}: no node resource and no DeviceClass serves it"
+            message = f"Insufficient {name}: no node resource and no DeviceClass serves it"
             return Refusal(reason="ResourceNotServed", message=message, wake=ClusterEvent.NODE | ClusterEvent.CLASSES)
         dra[name] = item.metadata.name
     return Split(dra=dra, node=requests.without(dra))

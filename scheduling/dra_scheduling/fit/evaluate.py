@@ -112,7 +112,14 @@ class Evaluator:
     def _scored(self, state: NodeState, requests: Resources, chosen: Chosen | None) -> Fit:
         pod_class = self._pod_class
         node = FeasibleNode(
-            pod_class.pod, state, requests, chosen, self._pools, pod_class.extended, pod_class.has_devices
+            pod_class.pod,
+            state,
+            requests,
+            chosen,
+            self._pools,
+            pod_class.extended,
+            pod_class.has_devices,
+            pod_class.needs.surplus,
         )
         return Fit(pod_class.profile.score(node))
 

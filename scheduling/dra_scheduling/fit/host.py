@@ -91,6 +91,10 @@ class ResourceHost(ABC):
         """Return the refusal for too little of a resource, with the events that could help on this kind of host."""
 
     @abstractmethod
+    def require_features(self, names: frozenset[str]) -> frozenset[str]:
+        """Keep the machines that declare all features; if there are none, return those that the closest one lacks."""
+
+    @abstractmethod
     def require_devices(self) -> Refusal | None:
         """Keep the machines that have devices for all claims of `need`; return the reason if there are none."""
 

@@ -11,6 +11,8 @@ from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 
+MISMATCH = "node(s) didn't match Pod's node affinity/selector"
+
 
 class NodeSelectorRule(Rule[Mapping[str, str]]):
     """Keeps pods off nodes outside of their node selector; a part of kube-scheduler's NodeAffinity."""
@@ -42,7 +44,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
         labels = host.node.metadata.labels
         if all(labels.get(key) == value for key, value in prepared.items()):
             return None
-        return refused("NodeSelectorMismatch", f"outside of node selector {_pairs(prepared)}")
+        return refused("NodeSelectorMismatch", f"{MISMATCH}: nodeSelector {_pairs(prepared)}")
 
 
 class NodeAffinityRule(Rule[NodeSelector]):
@@ -68,7 +70,7 @@ class NodeAffinityRule(Rule[NodeSelector]):
         if any(map(host.meets, prepared.node_selector_terms)):
             return None
         return refused(
-            "NodeAffinityMismatch", f"outside of required node affinity ({terms_text(prepared.node_selector_terms)})"
+            "NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms_text(prepared.node_selector_terms)})"
         )
 
     def score(self, wanted: Wanted, _: RuleView) -> RuleScore | None:

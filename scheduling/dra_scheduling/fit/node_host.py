@@ -100,8 +100,12 @@ class NodeHost(ResourceHost):
         """Return the refusal; it waits for pods to leave only if the empty node would be large enough."""
         wake = ClusterEvent.NODE if self.state.allocatable.get(name, 0) < wanted else NODE_OR_ROOM
         if name == PODS:
-            return Refusal(reason="TooManyPods", message="too many pods", wake=wake)
+            return Refusal(reason="TooManyPods", message="Too many pods", wake=wake)
         return insufficient(name, wanted, free, wake)
+
+    def require_features(self, names: frozenset[str]) -> frozenset[str]:
+        """Return the features that the node does not declare."""
+        return names.difference(self.state.place.declared_features)
 
     def require_devices(self) -> Refusal | None:
         """Return why the node has no devices for the claims, or why that is not known."""

@@ -25,4 +25,4 @@ class NodeName(Rule[str]):
         """Return the refusal of a node that is not the one."""
         if prepared == host.node.name:
             return None
-        return refused("NodeNameMismatch", f"not the node {prepared} of spec.nodeName")
+        return refused("NodeNameMismatch", f"node(s) didn't match the requested node name {prepared}")

@@ -24,4 +24,8 @@ class NodePorts(Rule[tuple[HostPort, ...]]):
 
     def filter(self, prepared: tuple[HostPort, ...], host: Host) -> Refusal | None:
         """Return the refusal for the first port that is taken."""
-        return port_refusal(prepared, host.used_ports)
+        taken = host.used_ports
+        if taken and not host.node.name:
+            # A node without a name is only planned.
+            return port_refusal([one.widened for one in prepared], [one.widened for one in taken])
+        return port_refusal(prepared, taken)

@@ -26,7 +26,8 @@ class NodeResourcesFit(ResourceRule[bool]):
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return the fields that the pod's requests are computed from."""
         spec = pod.spec
-        return spec.overhead, spec.resources, spec.containers, spec.init_containers
+        containers = [(one.name, one.resources, one.restart_policy) for one in spec.containers + spec.init_containers]
+        return spec.overhead, spec.resources, len(spec.containers), containers
 
     def prepare(self, _: Wanted, __: RuleView) -> bool:
         """Return True: every pod takes at least one of the host's `pods`."""
@@ -53,7 +54,7 @@ def insufficient(name: str, wanted: int, left: int, wake: ClusterEvent) -> Refus
     found = max(left, 0)
     return Refusal(
         reason="InsufficientResource",
-        message=f"insufficient {name}, needs {amount_text(name, wanted)}",
+        message=f"Insufficient {name}, needs {amount_text(name, wanted)}",
         wake=wake,
         found=found,
         found_text=f"{amount_text(name, found)} free at most",

@@ -47,4 +47,8 @@ class NodeUnschedulable(Rule[Taint]):
 
     def filter(self, _: Taint, host: Host) -> Refusal | None:
         """Return the refusal of a cordoned node."""
-        return refused("NodeUnschedulable", "unschedulable (cordoned)") if host.node.spec.unschedulable else None
+        return (
+            refused("NodeUnschedulable", "node(s) were unschedulable (cordoned)")
+            if host.node.spec.unschedulable
+            else None
+        )

@@ -12,6 +12,7 @@ from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.claim_validation import Title
 from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.pod_resize import incoming_surplus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -57,7 +58,7 @@ class Queries:
 class PodNeeds:
     """The requests and claims of one class of pods. `claims` are the unallocated ones, parsed."""
 
-    __slots__ = ("_asked", "_by_offer", "_claims", "_pod", "_queries", "extended", "requested")
+    __slots__ = ("_asked", "_by_offer", "_claims", "_pod", "_queries", "extended", "requested", "surplus")
 
     def __init__(self, pod: Pod, resolved: ResolvedClaims, claims: tuple[ParsedClaim, ...], queries: Queries) -> None:
         self._pod = pod
@@ -68,6 +69,7 @@ class PodNeeds:
         self.requested = ExtendedNeed(node=pod_requests(pod), query=self._query(self._asked, claims))
         """The need as the pod states it, before any extended resource is turned into a claim."""
         self.extended = extended_names(self.requested.node)
+        self.surplus = incoming_surplus(pod, self.requested.node)
 
     def on(self, offered: frozenset[str], classes: ClassIndex) -> ExtendedNeed | Refusal:
         """Return the need on a host that offers these resources itself, or why one of them cannot be served."""

@@ -29,7 +29,7 @@ def gate_refusal(pod: Pod) -> Refusal | None:
     if not gates:
         return None
     names = ", ".join(gate.name for gate in gates)
-    return Refusal(reason="SchedulingGated", message=f"waits for its scheduling gates: {names}", wake=ClusterEvent.POD)
+    return Refusal(reason="SchedulingGated", message=f"waiting for scheduling gates: {names}", wake=ClusterEvent.POD)
 
 
 def unsupported_refusal(pod: Pod) -> Refusal | None:

@@ -96,8 +96,8 @@ class Rule(Generic[Prepared]):
         """The plugin of kube-scheduler that does the same."""
         return self.part_of or self.name
 
-    def signature(self, pod: Pod, view: RuleView) -> object:
-        """Return the fields of the pod that the rule reads, JSON-encodable. Pods with equal ones share a class."""
+    def signature(self, pod: Pod, view: RuleView, /) -> object:
+        """Return what the rule reads of the pod and the objects it names, JSON-encodable. Equal ones share a class."""
         raise NotImplementedError
 
     def index(self, view: RuleView) -> PodIndex | None:  # noqa: ARG002 - most rules look at one node

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
-from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.features import COMPARISON_OPERATORS, DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
@@ -15,6 +15,7 @@ from dra_scheduling.fit.extended_resources import ExtendedResources
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
 from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
+from dra_scheduling.fit.node_declared_features import NodeDeclaredFeatures
 from dra_scheduling.fit.node_name import NodeName
 from dra_scheduling.fit.node_ports import NodePorts
 from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
@@ -38,8 +39,8 @@ from dra_scheduling.volumes.volume_book import VolumeBook
 
 NODE_RULES: tuple[Rule[Any], ...] = (
     NodeInitialized(),
-    NodeUnschedulable(),
     NodeName(),
+    NodeUnschedulable(),
     TaintToleration(),
     NodeSelectorRule(),
     NodeAffinityRule(),
@@ -48,19 +49,20 @@ NODE_RULES: tuple[Rule[Any], ...] = (
 RULES: tuple[Rule[Any], ...] = (
     UnsupportedFields(),
     *NODE_RULES,
-    AllocatedClaims(),
     NodePorts(),
     VolumeRestrictions(),
     NodeVolumeLimits(),
     VolumeBindingRule(),
     VolumeZone(),
+    AllocatedClaims(),
     ExtendedResources(),
     NodeResourcesFit(),
     DevicePluginMigration(),
     DynamicResources(),
     NodeAllocatableResources(),
+    NodeDeclaredFeatures(),
 )
-"""All rules, in kube-scheduler's order, except that allocated claims are checked before ports."""
+"""All rules, in kube-scheduler's order, except that those about room and devices come last."""
 
 
 class BarePod(msgspec.Struct, frozen=True):
@@ -230,4 +232,6 @@ def demands(checks: Iterable[Check]) -> tuple[tuple[NodeSelectorTerm, ...], ...]
 
 def static_refusal(pod: Pod, node: Node) -> Refusal | None:
     """Return the first rule that keeps the pod off the node itself, whatever else runs there."""
-    return first_refusal(prepare(NODE_RULES, BarePod(pod)).checks, BareNode(node))
+    # This stands for the DaemonSet controller, whose cluster has the gate on wherever such tolerations are stored.
+    wanted = BarePod(pod, features=Features.of({COMPARISON_OPERATORS: True}))
+    return first_refusal(prepare(NODE_RULES, wanted).checks, BareNode(node))

@@ -33,6 +33,8 @@ class FeasibleNode(NamedTuple):
     pools: PoolIndex
     extended: frozenset[str] = NOTHING
     asks_for_devices: bool = False
+    surplus: tuple[int, int] = (0, 0)
+    """The cpu and memory that LeastAllocated counts for the pod's containers without requests."""
 
 
 Term = Callable[[FeasibleNode], int]
@@ -79,8 +81,8 @@ def room_left_free(node: FeasibleNode) -> int:
 def least_allocated(node: FeasibleNode) -> int:
     """Return how much of cpu and memory stays free on the average, 0 to 100 (NodeResourcesFit, LeastAllocated)."""
     scores = [
-        max(node.state.free[name] - node.need.get(name), 0) * MOST // node.state.allocatable[name]
-        for name in PACKED_RESOURCES
+        max(node.state.free[name] - node.need.get(name) - own - others, 0) * MOST // node.state.allocatable[name]
+        for name, own, others in zip(PACKED_RESOURCES, node.surplus, node.state.surplus, strict=True)
         if name in node.state.allocatable
     ]
     return sum(scores) // len(scores) if scores else 0

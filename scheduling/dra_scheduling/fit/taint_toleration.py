@@ -1,9 +1,11 @@
 """Taints of nodes that pods must tolerate, and those that they had better."""
 
 from collections.abc import Iterable, Iterator
-from typing import ClassVar
+from typing import ClassVar, NamedTuple
 
+from dra_scheduling.basics.features import COMPARISON_OPERATORS
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import Normalization, RuleScore
@@ -16,7 +18,14 @@ AVOIDING_EFFECT = "PreferNoSchedule"
 REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 
 
-class TaintToleration(Rule[Tolerations]):
+class PodTolerations(NamedTuple):
+    """The tolerations that count under the cluster's feature gates, and all that the pod has."""
+
+    effective: Tolerations
+    written: Tolerations
+
+
+class TaintToleration(Rule[PodTolerations]):
     """Keeps pods off nodes with a taint that they do not tolerate."""
 
     name: ClassVar[str] = "TaintToleration"
@@ -26,33 +35,37 @@ class TaintToleration(Rule[Tolerations]):
         """Return what the rule reads of the pod."""
         return pod.spec.tolerations
 
-    def prepare(self, wanted: Wanted, _: RuleView) -> Tolerations:
+    def prepare(self, wanted: Wanted, _: RuleView) -> PodTolerations:
         """Return what the pods tolerate."""
-        return wanted.pod.spec.tolerations
+        return PodTolerations(effective_tolerations(wanted.pod, wanted.features), wanted.pod.spec.tolerations)
 
-    def filter(self, prepared: Tolerations, host: Host) -> Refusal | None:
+    def filter(self, prepared: PodTolerations, host: Host) -> Refusal | None:
         """Return the refusal for the first taint that they do not tolerate."""
         taints = host.node.spec.taints
-        taint = next(_untolerated(taints, prepared, REFUSING_EFFECTS), None) if taints else None
+        taint = next(_untolerated(taints, prepared.effective, REFUSING_EFFECTS), None) if taints else None
         if taint is None:
             return None
-        text = taint_text(taint)
-        return Refusal(reason="UntoleratedTaint", message=f"with {text}", after_name=text, wake=ClusterEvent.NODE)
+        hint = f" (feature {COMPARISON_OPERATORS} is off)" if is_tolerated(taint, prepared.written) else ""
+        return Refusal(
+            reason="UntoleratedTaint",
+            message=f"node(s) had untolerated taint(s): {_as_written(taint)}{hint}",
+            after_name=taint_text(taint) + hint,
+            wake=ClusterEvent.NODE,
+        )
 
-    def score(self, _: Wanted, __: RuleView) -> RuleScore:
+    def score(self, wanted: Wanted, _: RuleView) -> RuleScore:
         """Return a score that prefers nodes with fewer untolerated `PreferNoSchedule` taints."""
-        return RuleScore(count=_avoided_count, weight=3, normalization=Normalization(is_reversed=True))
+        tolerations = effective_tolerations(wanted.pod, wanted.features)
+
+        def count(node: FeasibleNode) -> int:
+            return avoided_taints(tolerations, node.state.node) if node.state.is_guarded else 0
+
+        return RuleScore(count=count, weight=3, normalization=Normalization(is_reversed=True))
 
 
-def _avoided_count(node: FeasibleNode) -> int:
-    return avoided_taints(node.pod, node.state.node) if node.state.is_guarded else 0
-
-
-def avoided_taints(pod: Pod, node: Node) -> int:
-    """Return how many `PreferNoSchedule` taints of the node the pod does not tolerate; fewer is better."""
-    return sum(
-        taint.effect == AVOIDING_EFFECT and not is_tolerated(taint, pod.spec.tolerations) for taint in node.spec.taints
-    )
+def avoided_taints(tolerations: Tolerations, node: Node) -> int:
+    """Return how many `PreferNoSchedule` taints of the node are not tolerated; fewer is better."""
+    return sum(taint.effect == AVOIDING_EFFECT and not is_tolerated(taint, tolerations) for taint in node.spec.taints)
 
 
 def is_tolerated(taint: Taint, tolerations: Tolerations) -> bool:
@@ -67,8 +80,12 @@ def untolerated(taints: Iterable[Taint], pod: Pod, effects: frozenset[str] = REF
 
 def taint_text(taint: Taint) -> str:
     """Return an untolerated taint in words."""
+    return f"untolerated taint {_as_written(taint)}"
+
+
+def _as_written(taint: Taint) -> str:
     value = f"={taint.value}" if taint.value else ""
-    return f"untolerated taint {taint.key}{value}:{taint.effect}"
+    return f"{taint.key}{value}:{taint.effect}"
 
 
 def _untolerated(taints: Iterable[Taint], tolerations: Tolerations, effects: frozenset[str]) -> Iterator[Taint]:

@@ -63,6 +63,7 @@ class Expanded(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     offered: dict[str, Quantity]
     allocatable: Resources
     drivers: dict[str, int]
+    declared_features: tuple[str, ...] = ()
     candidate: DeviceHostType
     devices: ExpandedDevices
     warnings: tuple[InstanceTypeFault, ...] = ()
@@ -154,6 +155,7 @@ def _expanded(content: _Content[InstanceTypeSpec], features: Features) -> Expand
         offerings=offerings,
         capacity=capacity,
         offered=offered,
+        declared_features=spec.declared_features,
         allocatable=_whole(offered),
         drivers={pool.driver: len(pool.devices) for pool in devices.pools},
         candidate=DeviceHostType(name=name, devices=devices.templates, offerings=available or (NOWHERE,)),

@@ -56,7 +56,7 @@ class DaemonSetLoad:
             (port, key): machines & ~idle.get(key, 0)
             for key, (daemon, machines) in self._ports.items()
             for port in wanted
-            if any(port.clashes(other) for other in daemon.ports)
+            if any(port.widened.clashes(other.widened) for other in daemon.ports)
         }
 
     def _idle_under(self, requirements: Requirements) -> Idle:

@@ -44,6 +44,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     capacity: Mapping[str, int] = {}
     devices: DeviceHostType
     equivalent: int = 0
+    declared_features: tuple[str, ...] = ()
     daemons: tuple[DaemonSetOverhead, ...] = ()
     unsettled: tuple[DaemonSetOverhead, ...] = ()
     device_daemons: tuple[ObjectKey, ...] = ()
@@ -86,6 +87,7 @@ def machine_of(instance_type: str, expanded: Expanded, devices: DeviceHostType) 
         capacity=in_base_units(expanded.capacity.items()),
         devices=devices,
         equivalent=id(expanded.devices),
+        declared_features=expanded.declared_features,
     )
 
 
@@ -93,6 +95,7 @@ def machine_of_node(node: Node, free: Mapping[str, int], devices: DeviceHostType
     """Return a node that exists as a machine with so much room and no choice left."""
     return Machine(
         name=devices.name,
+        declared_features=node.status.declared_features,
         offerings=(MachineOffering(),),
         allocatable=free,
         capacity=in_base_units(node.status.allocatable.items()),

@@ -92,6 +92,7 @@ class InstanceTypeSpec(Value, frozen=True):
 
     offerings: tuple[InstanceOffering, ...]
     capacity: dict[str, Quantity]
+    declared_features: tuple[str, ...] = ()
     requirements: tuple[LabelRequirement, ...] = ()
     overhead: dict[str, Quantity] = {}
     devices: InstanceDevices = InstanceDevices()

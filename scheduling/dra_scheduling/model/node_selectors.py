@@ -1,10 +1,14 @@
 """Node selectors as pods, slices and allocations use them (core/v1 NodeSelector), and taints with tolerations."""
 
+import re
+
 import msgspec
 
 from dra_scheduling.model.base import Value
 
 OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt"})
+COMPARISONS = frozenset({"Gt", "Lt"})
+DECIMAL = re.compile(r"0|-?[1-9][0-9]{0,18}")
 
 
 class NodeSelectorRequirement(Value, frozen=True):
@@ -64,11 +68,21 @@ class Toleration(Value, frozen=True):
     toleration_seconds: int | None = None
 
     def tolerates(self, taint: Taint) -> bool:
-        """Whether this toleration covers the taint (core/v1 and resource.k8s.io/v1 agree on the rule)."""
+        """Whether this toleration covers the taint. `Gt` and `Lt`, which only pods have, are said of the taint."""
         if self.effect and self.effect != taint.effect:
             return False
         if self.key and self.key != taint.key:
             return False
         if self.operator == "Exists":
             return True
+        if self.operator in COMPARISONS:
+            level, bound = decimal_integer(taint.value), decimal_integer(self.value)
+            if level is None or bound is None:
+                return False
+            return level > bound if self.operator == "Gt" else level < bound
         return bool(self.key) and self.operator in {"", "Equal"} and self.value == taint.value
+
+
+def decimal_integer(text: str) -> int | None:
+    """Return a 64-bit integer written without a plus sign or leading zeros; None for any other text."""
+    return int(text) if DECIMAL.fullmatch(text) and -(2**63) <= int(text) < 2**63 else None

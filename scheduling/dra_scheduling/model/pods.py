@@ -39,6 +39,18 @@ class ContainerPort(Value, frozen=True):
     protocol: str = "TCP"
 
 
+class ContainerRestartRule(Value, frozen=True):
+    """What kubelet does when the container exits."""
+
+    action: str = ""
+
+
+class VolumeMount(Value, frozen=True):
+    """A mount; only what needs a feature of kubelet is read."""
+
+    bind_mount_options: tuple[str, ...] = ()
+
+
 class Container(Value, frozen=True):
     """A container. An init container with `restartPolicy: Always` is a sidecar."""
 
@@ -46,6 +58,9 @@ class Container(Value, frozen=True):
     resources: ResourceRequirements = ResourceRequirements()
     ports: tuple[ContainerPort, ...] = ()
     restart_policy: str = ""
+    image: str = ""
+    restart_policy_rules: tuple[ContainerRestartRule, ...] = ()
+    volume_mounts: tuple[VolumeMount, ...] = ()
 
 
 class NodeAffinity(Value, frozen=True):
@@ -95,6 +110,7 @@ class PodSpec(Value, frozen=True):
 
     node_name: str = ""
     host_network: bool = False
+    host_users: bool = True
     scheduler_name: str = "default-scheduler"
     runtime_class_name: str = ""
     containers: tuple[Container, ...] = ()
@@ -181,10 +197,19 @@ class ContainerState(Value, frozen=True):
     running: ContainerStateRunning | None = None
 
 
+class ActualResources(Value, frozen=True):
+    """The requests that are in force; during a resize they differ from the spec and from what kubelet has allocated."""
+
+    requests: dict[str, Quantity] = {}
+
+
 class ContainerStatus(Value, frozen=True):
     """What kubelet last reported of a container."""
 
     state: ContainerState = ContainerState()
+    name: str = ""
+    allocated_resources: dict[str, Quantity] | None = None
+    resources: ActualResources | None = None
 
 
 class PodStatus(Value, frozen=True):
@@ -198,6 +223,8 @@ class PodStatus(Value, frozen=True):
     node_allocatable_resource_claim_statuses: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
     init_container_statuses: tuple[ContainerStatus, ...] = ()
     container_statuses: tuple[ContainerStatus, ...] = ()
+    allocated_resources: dict[str, Quantity] | None = None
+    resources: ActualResources | None = None
 
 
 class Pod(Value, frozen=True):
@@ -256,12 +283,21 @@ class NodeCondition(Value, frozen=True):
     last_transition_time: str = ""
 
 
+class ContainerImage(Value, frozen=True):
+    """An image that a node has pulled, under all its names."""
+
+    names: tuple[str, ...] = ()
+    size_bytes: int = 0
+
+
 class NodeStatus(Value, frozen=True):
     """What a node has, what of it pods may have, and how it is."""
 
     allocatable: dict[str, Quantity] = {}
     capacity: dict[str, Quantity] = {}
     conditions: tuple[NodeCondition, ...] = ()
+    declared_features: tuple[str, ...] = ()
+    images: tuple[ContainerImage, ...] = ()
 
 
 class Node(Value, frozen=True):

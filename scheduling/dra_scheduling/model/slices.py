@@ -144,6 +144,9 @@ class ResourceSliceSpec(Value, frozen=True):
     per_device_node_selection: bool = False
     devices: tuple[Device, ...] = ()
     shared_counters: tuple[CounterSet, ...] = ()
+    skip_node_operations: tuple[str, ...] = ()
+    partition_type_attribute: str = ""
+    """Names the attribute that tells kinds of partitions apart. It is validated, and changes no allocation."""
 
     def __post_init__(self) -> None:
         if not self.driver:

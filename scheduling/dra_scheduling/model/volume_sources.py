@@ -60,6 +60,12 @@ class EphemeralVolumeSource(Value, frozen=True):
     """A generic ephemeral volume. Its template is not read: a controller creates the claim `<pod>-<volume>` from it."""
 
 
+class ImageVolumeSource(Value, frozen=True):
+    """An OCI image that is mounted as a volume."""
+
+    reference: str = ""
+
+
 class Volume(InTreeSources, frozen=True):
     """A volume of a pod, with the sources that matter for scheduling."""
 
@@ -68,3 +74,4 @@ class Volume(InTreeSources, frozen=True):
     ephemeral: EphemeralVolumeSource | None = None
     iscsi: ISCSIVolumeSource | None = None
     rbd: RBDVolumeSource | None = None
+    image: ImageVolumeSource | None = None

@@ -129,6 +129,12 @@ class InstanceTypesHost(ResourceHost):
         """Return the refusal, which other instance types may lift, too."""
         return insufficient(name, wanted, free, ANY_CHANGE_OR_ROOM)
 
+    def require_features(self, names: frozenset[str]) -> frozenset[str]:
+        """Keep the types that declare all features; if there are none, return those that the closest one lacks."""
+        lacking = {one.name: names.difference(one.declared_features) for one in self._table.members(self.types)}
+        self._keep(self._table.named(name for name, missing in lacking.items() if not missing))
+        return min(lacking.values(), key=len, default=names)
+
     def require_devices(self) -> Refusal | None:
         """Keep the types that have devices for the claims, and require the labels that these devices need."""
         node, asked, context = self._node, self._asked, self._context

@@ -359,10 +359,11 @@ def _room(commitment: Commitment) -> tuple[str, str, PodCharge]:
 
 
 def _leaves_room(before: Commitment, now: Commitment | None) -> bool:
-    """Whether the change is more than that the pod is going to leave."""
-    if now is None:
+    """Whether the change is more than that the pod is going to leave, or has grown."""
+    old = before.charge
+    if now is None or any(now.charge.amounts.get(name, 0) < amount for name, amount in old.amounts.items()):
         return True
-    charge = msgspec.structs.replace(now.charge, is_going=before.charge.is_going)
+    charge = msgspec.structs.replace(now.charge, is_going=old.is_going, amounts=old.amounts, surplus=old.surplus)
     return _room(before) != (now.pod_uid, now.node, charge)
 
 

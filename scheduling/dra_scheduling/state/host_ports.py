@@ -28,6 +28,11 @@ class HostPort(NamedTuple):
             and (self.ip == other.ip or ANY_ADDRESS in {self.ip, other.ip})
         )
 
+    @property
+    def widened(self) -> "HostPort":
+        """The port as plans count it: `::` stands for all addresses, as in Karpenter, unlike in kube-scheduler."""
+        return self._replace(ip=ANY_ADDRESS) if self.ip == "::" else self
+
     def __str__(self) -> str:
         where = "" if self.ip == ANY_ADDRESS else f"{self.ip}:"
         return f"{where}{self.port}/{self.protocol}"
@@ -54,7 +59,8 @@ def port_refusal(wanted: Collection[HostPort], taken: Collection[HostPort]) -> R
         if any(port.clashes(other) for other in taken):
             return Refusal(
                 reason="HostPortTaken",
-                message=f"without free host port {port}",
+                message=f"node(s) didn't have free ports for the requested pod ports: {port}",
+                after_name=f"host port {port} is taken",
                 wake=ClusterEvent.ROOM | ClusterEvent.NODE,
             )
     return None

@@ -5,7 +5,7 @@ from functools import lru_cache
 
 import msgspec
 
-from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.pod_resize import held_resources
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.devices.indexed_slice import NodePlace
@@ -31,6 +31,8 @@ class PodCharge(msgspec.Struct, frozen=True):
     is_going: bool = False
     from_plugin: tuple[str, ...] = ()
     from_dra: tuple[str, ...] = ()
+    surplus: tuple[int, int] = (0, 0)
+    """The cpu and memory that LeastAllocated counts for containers without requests."""
 
 
 class NodeOffer(msgspec.Struct, frozen=True, eq=False):
@@ -49,7 +51,7 @@ class NodeSignature:
 
 def charge_of(
     pod: Pod,
-    of_claims: Iterable[NodeAllocatableResourceClaimStatus] = (),
+    of_claims: Sequence[NodeAllocatableResourceClaimStatus] = (),
     mappings: Sequence[ContainerExtendedResourceRequest] = (),
 ) -> PodCharge:
     """Return what the pod takes from the node it is on, whatever serves its extended resources.
@@ -57,7 +59,8 @@ def charge_of(
     `of_claims` is what its devices take of the node, `mappings` are those of its special claim.
     """
     owner = pod.metadata.controller
-    amounts = dict(pod_requests(pod, of_claims).items())
+    requests, surplus = held_resources(pod, of_claims)
+    amounts = requests.amounts
     from_plugin = tuple(filter(is_explicit_name, amounts))
     from_dra = tuple(sorted({one.resource_name for one in mappings})) if mappings else ()
     return PodCharge(
@@ -67,6 +70,7 @@ def charge_of(
         is_going=pod.metadata.is_deleting,
         from_plugin=tuple(name for name in from_plugin if name not in from_dra) if from_dra else from_plugin,
         from_dra=from_dra,
+        surplus=surplus,
     )
 
 
@@ -96,6 +100,7 @@ class NodeState:
         "offered",
         "offers_devices",
         "place",
+        "surplus",
     )
 
     def __init__(self, node: Node, charges: dict[str, PodCharge]) -> None:
@@ -106,14 +111,15 @@ class NodeState:
     def update(self, node: Node) -> None:
         """Take over the node's new state; the charges stay."""
         self.node = node
-        self.place = NodePlace(name=node.name, labels=node.metadata.labels)
+        self.place = NodePlace(node.name, node.metadata.labels, node.status.declared_features)
         self.is_guarded = _is_guarded(node)
         self._offer = offer = _offer_of(tuple(_base_units(node).items()))
         self.allocatable, self.offered, self.offers_devices = offer.allocatable, offer.offered, offer.offers_devices
         self._signature: NodeSignature | None = None
         self.free = dict(self.allocatable)
+        self.surplus = (0, 0)
         for charge in self.charges.values():
-            self._subtract(charge.amounts)
+            self._subtract(charge)
         self.migrating = migrating_resources(self.charges.values(), self.offered)
 
     def is_changed_by(self, node: Node) -> bool:
@@ -124,11 +130,12 @@ class NodeState:
             or known.metadata.labels != node.metadata.labels
             or known.spec != node.spec
             or known.status.allocatable != node.status.allocatable
+            or known.status.declared_features != node.status.declared_features
         )
 
     def take(self, charge: PodCharge) -> None:
         """Let a pod that was added to `charges` take its room."""
-        self._subtract(charge.amounts)
+        self._subtract(charge)
         if not (self.offered.issuperset(charge.from_plugin) and self.offered.isdisjoint(charge.from_dra)):
             self.migrating = migrating_resources(self.charges.values(), self.offered)
 
@@ -139,6 +146,7 @@ class NodeState:
         for name, amount in charge.amounts.items():
             if name in free:
                 free[name] += amount
+        self.surplus = (self.surplus[0] - charge.surplus[0], self.surplus[1] - charge.surplus[1])
         if self.migrating:
             self.migrating = migrating_resources(self.charges.values(), self.offered)
 
@@ -150,7 +158,7 @@ class NodeState:
         """
         if self._signature is None:
             self._signature = (
-                NodeSignature() if self.migrating else _signature_of(self._offer, tuple(self.free.values()))
+                NodeSignature() if self.migrating else _signature_of(self._offer, (*self.free.values(), *self.surplus))
             )
         return self._signature
 
@@ -163,12 +171,13 @@ class NodeState:
         """Whether the term holds for the node."""
         return term_matches(term, self.node.name, self.node.metadata.labels)
 
-    def _subtract(self, amounts: Mapping[str, int]) -> None:
+    def _subtract(self, charge: PodCharge) -> None:
         free = self.free
         self._signature = None
-        for name, amount in amounts.items():
+        for name, amount in charge.amounts.items():
             if name in free:
                 free[name] -= amount
+        self.surplus = (self.surplus[0] + charge.surplus[0], self.surplus[1] + charge.surplus[1])
 
 
 @lru_cache(maxsize=4096)

@@ -7,8 +7,7 @@ import msgspec
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.generations import Pool
-from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice
-from dra_scheduling.devices.node_view import SliceOnNode
+from dra_scheduling.devices.indexed_slice import DevicePlacement, IndexedSlice, SliceOnNode
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.template_devices.seen_devices import SeenTemplatePool
 

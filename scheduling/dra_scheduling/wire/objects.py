@@ -11,9 +11,10 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import REGISTRY, KubernetesObject
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
-from dra_scheduling.wire.interning import share_parts
+from dra_scheduling.wire.interning import share_node, share_parts, share_pod
 from dra_scheduling.wire.wire_faults import faults, unknown_fields
 from kube_cel.quantity import Quantity
 
@@ -85,7 +86,11 @@ def read_as(kind: type[T], raw: object) -> T:
             path, problem = fault_of(error)
             path = with_keys(path, whole, lambda variant: _first_problem(kind, variant))
             raise InvalidObjectError(_subject(raw, kind.__name__), path, problem) from error
-    if isinstance(value, ResourceSlice):
+    if isinstance(value, Pod):
+        share_pod(value)
+    elif isinstance(value, Node):
+        share_node(value)
+    elif isinstance(value, ResourceSlice):
         share_parts(value)
     metadata = getattr(value, "metadata", None)
     if kind in API_OF and not getattr(metadata, "name", ""):

@@ -21,6 +21,7 @@ from dra_simulator.api_validation.validators import (
     at,
     at_most,
     keys,
+    one_of,
     required,
     text,
     unique,
@@ -32,6 +33,7 @@ MOST_CONSUMPTIONS = 2
 MOST_COMPATIBILITY_GROUPS = 2
 MOST_TAINTS = 16
 MOST_VALID_VALUES = 10
+PREPARE, UNPREPARE = "NodePrepareResources", "NodeUnprepareResources"
 NODE_FIELDS = ("nodeName", "nodeSelector", "allNodes")
 
 
@@ -94,6 +96,27 @@ def _node_selection(spec: Json, path: str) -> Faults:
             yield WireFault(f"{path}.devices[{number}]", problem)
 
 
+def _partition_types(spec: Json, path: str) -> Faults:
+    name = spec.get("partitionTypeAttribute")
+    if not name:
+        return
+    partitions = {number: one for number, one in enumerate(spec.get("devices") or ()) if one.get("consumesCounters")}
+    if "/" not in name or not partitions:
+        problem = "expected an attribute name with a domain, in a slice whose devices consume counters"
+        yield WireFault(f"{path}.partitionTypeAttribute", problem)
+        return
+    for number, device in partitions.items():
+        attributes = device.get("attributes") or {}
+        if "string" not in (attributes.get(name) or attributes.get(name.removeprefix(f"{spec['driver']}/")) or {}):
+            problem = "expected a string, because partitionTypeAttribute names it"
+            yield WireFault(f'{path}.devices[{number}].attributes["{name}"]', problem)
+
+
+def _skips_both(operations: Json, path: str) -> Faults:
+    if PREPARE in operations and UNPREPARE not in operations and "*" not in operations:
+        yield WireFault(path, f"expected {UNPREPARE} to be skipped together with {PREPARE}")
+
+
 _SHORT = at_most(MOST_TEXT, "bytes", lambda value: len(value.encode()))
 _COUNTERS = required("counters", at_most(MOST_COUNTERS), keys(DNS_LABEL))
 _NODES = all_of(
@@ -117,6 +140,8 @@ _SLICE_SPEC = all_of(
     at("pool", at("name", _pool_name), at("generation", text(str.isdigit, "0 or more"))),
     _NODES,
     _node_selection,
+    _partition_types,
+    at("skipNodeOperations", _skips_both, at("*", one_of(PREPARE, UNPREPARE, "*"))),
     at("sharedCounters", at_most(MOST_COUNTER_SETS), at("*", required("name", DNS_LABEL), _COUNTERS)),
     at("devices.*", _DEVICE),
 )

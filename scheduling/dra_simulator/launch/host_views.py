@@ -126,7 +126,7 @@ class _OneType(InstanceTypesHost):
     is_one_machine: ClassVar[bool] = True
 
     def shortage(self, name: str, wanted: int, free: int) -> Refusal:
-        text = f"insufficient {name}, needs {amount_text(name, wanted)} and has {amount_text(name, free)} for pods"
+        text = f"Insufficient {name}, needs {amount_text(name, wanted)} and has {amount_text(name, free)} for pods"
         return _refusal("InsufficientResource", text, found=free)
 
     def _available(self, requirements: Requirements) -> int:

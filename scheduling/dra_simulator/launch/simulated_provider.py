@@ -96,7 +96,7 @@ class Provider:
         if launched is None:
             return ()
         claim, expanded = launched
-        node = _opened(claim, there) if there is not None else _node(claim)
+        node = _opened(claim, there) if there is not None else _node(claim, expanded)
         return (
             self._up(claim, node.name),
             node,
@@ -184,7 +184,7 @@ def _provider_id(claim: NodeClaim) -> str:
     return claim.status.provider_id or f"{PROVIDER}{claim.name}"
 
 
-def _node(claim: NodeClaim) -> Node:
+def _node(claim: NodeClaim, expanded: Expanded | None) -> Node:
     labels = claim.metadata.labels
     # Kubelets and cloud providers still write the former names, too.
     former = {name: labels[present] for name, present in FORMER_NAMES.items() if present in labels}
@@ -207,6 +207,7 @@ def _node(claim: NodeClaim) -> Node:
         status=NodeStatus(
             allocatable=claim.status.allocatable,
             capacity=claim.status.capacity,
+            declared_features=() if expanded is None else expanded.declared_features,
             conditions=(NodeCondition(type="Ready", status="True"),),
         ),
     )

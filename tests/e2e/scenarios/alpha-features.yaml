@@ -21,7 +21,7 @@ steps:
       late:
         resourceClaims: [{name: devices, resourceClaimTemplateName: core}]
         containers: [{name: main, resources: {claims: [{name: devices}]}}]
-  - pending: {late: insufficient cpu}
+  - pending: {late: Insufficient cpu}
   - delete: {pinned: null}
   - sees: {late: {main: 1}}
 ---

@@ -60,6 +60,6 @@ steps:
   - pods:
       more-cpu: {containers: [{name: main, resources: {requests: {cpu: 1m}}}]}
       more-memory: {containers: [{name: main, resources: {requests: {memory: 1}}}]}
-  - pending: {more-cpu: insufficient cpu, more-memory: insufficient memory}
+  - pending: {more-cpu: Insufficient cpu, more-memory: Insufficient memory}
   - delete: {with-init: null}
   - sees: {more-cpu: {main: 0}, more-memory: {main: 0}}

@@ -38,3 +38,6 @@ cases:
   then:
   - {pods: {other: {runs: a}}, wakes: false}
   - {pods: {web: null}, wakes: true, fits: [a]}
+- name: on an existing node the IPv6 wildcard is an ordinary address, as for kube-scheduler
+  pod: {ports: [{hostPort: 80, hostIP: "::"}]}
+  fits: [a]

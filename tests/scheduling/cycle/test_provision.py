@@ -75,8 +75,8 @@ def test_a_pod_that_no_type_serves_is_told_so_and_makes_no_node(world: World) ->
 
     assert plans.node_claims == ()
     nodes, _, supply = said(plans).partition("; ")
-    assert nodes.startswith("0/1 nodes fit: on 1: insufficient cpu, needs 100")
-    assert supply == "no new node: NodePool general: insufficient cpu, needs 100 (8 free at most)"
+    assert nodes.startswith("0/1 nodes fit: on 1: Insufficient cpu, needs 100")
+    assert supply == "no new node: NodePool general: Insufficient cpu, needs 100 (8 free at most)"
 
 
 def test_a_pod_that_nothing_can_help_is_not_planned_for(world: World) -> None:

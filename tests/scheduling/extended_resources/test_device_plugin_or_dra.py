@@ -47,7 +47,7 @@ def test_a_resource_that_nobody_serves_is_named() -> None:
     refusal = split(Resources({FPGA: 1}), {"cpu"}, index_with(GPU))
 
     assert isinstance(refusal, Refusal)
-    assert refusal.message == f"insufficient {FPGA}: no node resource and no DeviceClass serves it"
+    assert refusal.message == f"Insufficient {FPGA}: no node resource and no DeviceClass serves it"
     assert refusal.wake == ClusterEvent.NODE | ClusterEvent.CLASSES
 
 

@@ -175,7 +175,7 @@ def test_the_second_of_two_pods_waits_for_room_and_not_for_devices() -> None:
     first, second = schedule(cluster, cluster.pending()).outcomes
     assert isinstance(first, Assignment)
     assert isinstance(second, Unschedulable)
-    assert "insufficient cpu, needs 9 (1 free at most)" in second.message
+    assert "Insufficient cpu, needs 9 (1 free at most)" in second.message
 
 
 def test_what_a_claim_that_is_allocated_takes_counts_as_well() -> None:

@@ -66,5 +66,5 @@ def test_a_port_on_all_addresses_clashes_with_every_address() -> None:
     refusal = port_refusal((HostPort(ANY_ADDRESS, "TCP", 8080),), {HostPort("10.0.0.2", "TCP", 8080)})
 
     assert refusal is not None
-    assert refusal.message == "without free host port 8080/TCP"
+    assert refusal.message == "node(s) didn't have free ports for the requested pod ports: 8080/TCP"
     assert ClusterEvent.ROOM in refusal.wake

@@ -19,7 +19,7 @@ def test_a_gated_pod_waits_for_its_gates() -> None:
     refusal = gate_refusal(msgspec.structs.replace(pod("p"), spec=PodSpec(scheduling_gates=gates)))
 
     assert refusal is not None
-    assert refusal.message == "waits for its scheduling gates: example.com/quota, example.com/data"
+    assert refusal.message == "waiting for scheduling gates: example.com/quota, example.com/data"
     assert refusal.wake == ClusterEvent.POD
 
 

@@ -34,5 +34,5 @@ def test_only_advising_taints_that_are_not_tolerated_count() -> None:
     tolerant = msgspec.structs.replace(pod("p"), spec=PodSpec(tolerations=(Toleration(key="slow", operator="Exists"),)))
     where = node("n1", taints=[AVOID, Taint(key="hot", effect="PreferNoSchedule"), Taint(key="x", effect="NoSchedule")])
 
-    assert avoided_taints(pod("p"), where) == 2
-    assert avoided_taints(tolerant, where) == 1
+    assert avoided_taints(pod("p").spec.tolerations, where) == 2
+    assert avoided_taints(tolerant.spec.tolerations, where) == 1

@@ -45,21 +45,27 @@ def test_a_plain_pod_goes_to_a_plain_node() -> None:
 
 def test_a_pod_that_names_its_node_goes_nowhere_else() -> None:
     assert static_refusal(pod("p", node_name="n1"), node("n1")) is None
-    assert message(pod("p", node_name="n1"), node("n2")) == "not the node n1 of spec.nodeName"
+    assert message(pod("p", node_name="n1"), node("n2")) == "node(s) didn't match the requested node name n1"
 
 
 def test_every_label_of_the_node_selector_must_match() -> None:
     value = with_spec(PodSpec(node_selector={"zone": "a", "disk": "ssd"}))
 
     assert static_refusal(value, node("n1", labels={"zone": "a", "disk": "ssd"})) is None
-    assert message(value, node("n2", labels={"zone": "a"})) == "outside of node selector disk=ssd,zone=a"
+    assert (
+        message(value, node("n2", labels={"zone": "a"}))
+        == "node(s) didn't match Pod's node affinity/selector: nodeSelector disk=ssd,zone=a"
+    )
 
 
 def test_required_affinity_must_match_in_one_term() -> None:
     value = affine(labelled(zone="a"))
 
     assert static_refusal(value, node("n1", labels={"zone": "a"})) is None
-    assert message(value, node("n2", labels={"zone": "b"})) == "outside of required node affinity (zone In a)"
+    assert (
+        message(value, node("n2", labels={"zone": "b"}))
+        == "node(s) didn't match Pod's node affinity/selector: required affinity (zone In a)"
+    )
 
 
 def test_required_affinity_may_name_the_node_itself() -> None:
@@ -106,7 +112,7 @@ def test_the_untolerated_taint_is_named() -> None:
     value = with_spec(PodSpec(tolerations=(Toleration(key="dedicated", operator="Exists"),)))
 
     text = message(value, node("n1", taints=[tolerated, broken]))
-    assert text == "with untolerated taint node.kubernetes.io/not-ready:NoExecute"
+    assert text == "node(s) had untolerated taint(s): node.kubernetes.io/not-ready:NoExecute"
 
 
 def test_taints_that_only_advise_refuse_nothing() -> None:
@@ -117,7 +123,7 @@ def test_a_cordoned_node_takes_only_pods_that_tolerate_it() -> None:
     taint = Taint(key="node.kubernetes.io/unschedulable", effect="NoSchedule")
     daemon = with_spec(PodSpec(tolerations=(Toleration(key=taint.key, operator="Exists"),)))
 
-    assert message(pod("p"), cordoned(taint)) == "unschedulable (cordoned)"
+    assert message(pod("p"), cordoned(taint)) == "node(s) were unschedulable (cordoned)"
     assert static_refusal(daemon, cordoned(taint)) is None
 
 

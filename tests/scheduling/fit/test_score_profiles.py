@@ -141,7 +141,7 @@ def _sums(cluster: Cluster, wanted: Pod) -> dict[str, int]:
     """The weighted sums by name, straight from what kube-scheduler's documents say."""
     need = pod_requests(wanted)
     fits = {name: state for name, state in cluster.nodes.items() if need.has_room_in(state.free)}
-    taints = {name: avoided_taints(wanted, state.node) for name, state in fits.items()}
+    taints = {name: avoided_taints(wanted.spec.tolerations, state.node) for name, state in fits.items()}
     weights = {name: preferred_weight(wanted, state.node) for name, state in fits.items()}
     most_taints, most_weight = max(taints.values(), default=0), max(weights.values(), default=0)
     found = {}

@@ -50,8 +50,8 @@
     large: {cpu: 64, status: {registrationRetryAfter: "2030-01-01T02:00:00Z"}}
   pods: {p: {cpu: 32}, q: {cpu: 128}}
   refuses:
-    p: ["insufficient cpu", "large would serve it and has failed to become nodes lately, tried again at 2030-01-01T02:00:00Z"]
-    q: ["insufficient cpu, needs 128 (2 free at most)"]
+    p: ["Insufficient cpu", "large would serve it and has failed to become nodes lately, tried again at 2030-01-01T02:00:00Z"]
+    q: ["Insufficient cpu, needs 128 (2 free at most)"]
 - name: a type that rests for devices alone is named to pods with devices
   types: {plain: {}, gpu: {devices: {a: 1}, status: {retryAfter: "2030-01-01T02:00:00Z"}}}
   pods: {p: {wants: [r]}}

@@ -12,16 +12,16 @@
   pools: {a: {}, b: {weight: 1}, c: {taints: ["x:NoSchedule"]}}
   types: {plain: {cpu: 4}}
   pods: {p: {cpu: 8}}
-  refuses: {p: "no new node: NodePools b, a: insufficient cpu, needs 8 (4 free at most); NodePool c: untolerated taint x"}
+  refuses: {p: "no new node: NodePools b, a: Insufficient cpu, needs 8 (4 free at most); NodePool c: untolerated taint x"}
 - name: of many pools the first are named
   pools: {a: {}, b: {}, c: {}, d: {}, e: {}, f: {}}
   types: {plain: {cpu: 4}}
   pods: {p: {cpu: 8}}
-  refuses: {p: "NodePools a, b, c, d and 2 more: insufficient cpu"}
+  refuses: {p: "NodePools a, b, c, d and 2 more: Insufficient cpu"}
 - name: the most that a node would have is told, of types that are in question
   types: {small: {cpu: 4}, large: {cpu: 32}, arm: {cpu: 64, needs: {arch: arm64}}}
   pods: {p: {cpu: 48, selector: {arch: amd64}}}
-  refuses: {p: "insufficient cpu, needs 48 (32 free at most)"}
+  refuses: {p: "Insufficient cpu, needs 48 (32 free at most)"}
 - name: the heavier pool goes first and equal ones go by name
   pools: {b: {weight: 1}, a: {weight: 1}, c: {weight: 2, taints: ["x:NoSchedule"]}}
   types: {plain: {}}
@@ -79,7 +79,7 @@
     second: {cpu: 64, needs: {type: big}}
   pods: {p: {cpu: 2}, q: {cpu: 32}}
   makes: [{pods: [p], types: [big]}]
-  refuses: {q: insufficient cpu}
+  refuses: {q: Insufficient cpu}
 - name: types with one label are two where node classes keep them apart
   pools: {a: {class: a}, b: {class: b}}
   types:
@@ -164,7 +164,7 @@
   pools: {default: {limits: {cpu: 10}}}
   types: {large: {cpu: 16}, small: {cpu: 8}}
   pods: {p: {cpu: 32}}
-  refuses: {p: "NodePool default: insufficient cpu, needs 32 (8 free at most)"}
+  refuses: {p: "NodePool default: Insufficient cpu, needs 32 (8 free at most)"}
 - name: a limit on memory
   pools: {default: {limits: {memory: 32Gi}}}
   types: {plain: {}}
@@ -301,7 +301,7 @@
   types: {small: {cpu: 8, zones: [a, b]}}
   pods: {p: {cpu: 8, selector: {zone: b}}, q: {cpu: 7, ports: [80], needs: {zone: ["!a"]}}, r: {cpu: 7, selector: {zone: a}}, s: {cpu: 1, ports: [80], selector: {zone: a}}}
   makes: [{pods: [p], needs: {zone: [b]}}, {pods: [q], needs: {zone: [b]}}]
-  refuses: {r: "insufficient cpu, needs 7 (6 free at most)", s: host port 80/TCP is taken by DaemonSet kube-system/agent}
+  refuses: {r: "Insufficient cpu, needs 7 (6 free at most)", s: host port 80/TCP is taken by DaemonSet kube-system/agent}
 - name: a daemon of one zone counts as long as a host may still be there
   pools: {default: {needs: {zone: [a, b]}}}
   daemons: {agent: {cpu: 2, needs: [{zone: [a], capacity: [spot]}, {zone: [c]}]}}

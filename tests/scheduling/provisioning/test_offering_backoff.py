@@ -15,7 +15,7 @@ DEVICES = 'claim "gpu" request "r" (class a): no device matches: compare what it
     ("kind", "pod", "labels", "why"),
     [
         ({}, {"selector": {"zone": "z1"}}, {"zone": "z2"}, "outside of the pod's node selector or affinity"),
-        ({}, {"cpu": 4}, {}, "insufficient cpu, needs 4 (2 free at most)"),
+        ({}, {"cpu": 4}, {}, "Insufficient cpu, needs 4 (2 free at most)"),
         ({"devices": {"a": 1}}, {"wants": ["r"]}, {}, DEVICES),
     ],
     ids=["a label", "room", "devices"],

@@ -1,6 +1,8 @@
 import json
 from typing import Any
 
+from dra_builders import worlds
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.wire import read_as, write_value
 
@@ -46,3 +48,16 @@ def test_a_slice_with_shared_parts_is_written_as_it_was_read() -> None:
     written = json.loads(json.dumps(write_value(device_of("n2"))))
 
     assert written == raw_slice("n2")["spec"]["devices"][0]
+
+
+def test_replicas_share_their_containers_unless_an_amount_differs() -> None:
+    first, second, larger = (read_as(Pod, next(worlds.pod("p", {"cpu": cpu}))) for cpu in (1, 1, 2))
+
+    assert first.spec.containers is second.spec.containers
+    assert first.spec.containers != larger.spec.containers
+
+
+def test_nodes_share_their_images() -> None:
+    raw = {"metadata": {"name": "n"}, "status": {"images": [{"names": ["app:1"], "sizeBytes": 5}]}}
+
+    assert read_as(Node, raw).status.images[0] is read_as(Node, raw).status.images[0]

@@ -53,14 +53,14 @@ OF_DEVICES = f'extended resource {NAME} of container "main" (class a): needs 5 m
 @pytest.mark.parametrize(
     ("items", "world", "against"),
     [
-        (NODES, {}, f"0/2 nodes fit: on 1: insufficient {NAME}, needs 5 (3 free at most); on 1: {OF_DEVICES}"),
-        ((node("plugin", 3),), {}, f"0/1 nodes fit: on 1: insufficient {NAME}, needs 5 (3 free at most)"),
+        (NODES, {}, f"0/2 nodes fit: on 1: Insufficient {NAME}, needs 5 (3 free at most); on 1: {OF_DEVICES}"),
+        ((node("plugin", 3),), {}, f"0/1 nodes fit: on 1: Insufficient {NAME}, needs 5 (3 free at most)"),
         ((device_class(),), {"types": TYPES}, f"instance types: {OF_DEVICES}"),
         ((device_class(),), {"types": TYPES, "pools": {"q": {}, "r": {}}}, f"NodePools q, r: {OF_DEVICES}"),
         (
             (),
             {"types": {"u": {"has": {NAME: 3}}}, "pools": {"q": {}}},
-            f"NodePool q: insufficient {NAME}, needs 5 (3 free at most)",
+            f"NodePool q: Insufficient {NAME}, needs 5 (3 free at most)",
         ),
     ],
 )

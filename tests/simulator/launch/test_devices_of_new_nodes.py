@@ -31,7 +31,7 @@ def reasons(world: Json) -> list[str]:
             },
             ["its DaemonSets ask for more devices than there are"],
         ),
-        ({"types": {"t": {"cpu": 8, "devices": [TAKING]}}}, ["insufficient cpu, needs 9 and has 8 for pods"]),
+        ({"types": {"t": {"cpu": 8, "devices": [TAKING]}}}, ["Insufficient cpu, needs 9 and has 8 for pods"]),
         ({"types": {"t": {"cpu": 9, "devices": [TAKING]}}}, []),
     ],
     ids=["taken by daemons", "too much of the node", "enough"],

@@ -31,7 +31,7 @@ NEVER: Json = {"name": "r", "where": ["false"]}
 @pytest.mark.parametrize(
     ("world", "name", "reason"),
     [
-        ({"types": {"t": {"cpu": 2}}, "pods": {"p": {"cpu": 4}}}, "t", "insufficient cpu, needs 4 and has 2 for pods"),
+        ({"types": {"t": {"cpu": 2}}, "pods": {"p": {"cpu": 4}}}, "t", "Insufficient cpu, needs 4 and has 2 for pods"),
         (
             {"pools": {"default": {"taints": ["k=v:NoSchedule"]}}, "types": {"t": {}}, "pods": {"p": {}}},
             "t",
@@ -169,7 +169,7 @@ FAILED_IN_A = {
 
 @pytest.mark.parametrize(
     ("daemons", "status", "reason"),
-    [({"d": {"cpu": 2, "selector": {"zone": "a"}}}, {}, "insufficient cpu"), ({}, FAILED_IN_A, "in a (on-demand)")],
+    [({"d": {"cpu": 2, "selector": {"zone": "a"}}}, {}, "Insufficient cpu"), ({}, FAILED_IN_A, "in a (on-demand)")],
     ids=["DaemonSet", "back-off"],
 )
 def test_an_obstacle_in_one_zone_is_a_reason_only_for_pods_that_need_it(

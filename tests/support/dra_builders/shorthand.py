@@ -132,6 +132,7 @@ def slice_of(number: int, written: Json) -> ResourceSlice:
         **reach(written.get("node", "all")),
         "devices": [device(each) for each in written.get("devices", [])],
         "sharedCounters": counters,
+        "skipNodeOperations": written.get("skips", []),
     }
     return read_as(ResourceSlice, {"metadata": {"name": name, "ownerReferences": owners}, "spec": spec})
 

@@ -16,9 +16,15 @@ from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
 
-GATES = {"DRAListTypeAttributes": True, "DRADeviceTaintRules": True}
+GATES = {"DRAListTypeAttributes": True, "DRADeviceTaintRules": True, "TaintTolerationComparisonOperators": True}
 SINCE_1_37 = dict.fromkeys(
-    ("DRADerivedAttributes", "DRADeviceCompatibilityGroups", "DRANodeAllocatableResources"), True
+    (
+        "DRADerivedAttributes",
+        "DRADeviceCompatibilityGroups",
+        "DRANodeAllocatableResources",
+        "DRAOptionalNodeOperations",
+    ),
+    True,
 )
 # Where Kubernetes 1.36 keeps DeviceTaintRules.
 FLAGS = ("--runtime-config=resource.k8s.io/v1beta2=true",)

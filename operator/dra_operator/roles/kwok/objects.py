@@ -61,8 +61,10 @@ def condition_status(claim: NodeClaim, condition: Condition) -> Json:
     return {"conditions": written}
 
 
-def node_of(claim: NodeClaim, *, is_ready: bool, features: Features = DEFAULT_FEATURES) -> Json:
-    """Return the node that the machine of a launched NodeClaim comes up as.
+def node_of(
+    claim: NodeClaim, *, is_ready: bool, features: Features = DEFAULT_FEATURES, declared: tuple[str, ...] = ()
+) -> Json:
+    """Return the node that the machine of a launched NodeClaim comes up as; `declared` is of its InstanceType.
 
     An API server takes slices with node-allocatable resources of nodes only that declare to have the feature.
     """
@@ -82,7 +84,7 @@ def node_of(claim: NodeClaim, *, is_ready: bool, features: Features = DEFAULT_FE
             ],
             "conditions": [*node_status(is_ready=is_ready)["conditions"], *map(_fine, HEALTHY)],
             "nodeInfo": _system(labels, claim),
-            "declaredFeatures": [name for name in DECLARED if features.has(name)],
+            "declaredFeatures": sorted({*declared, *filter(features.has, DECLARED)}),
         },
     }
 

@@ -110,7 +110,9 @@ class FakeProvider:
         if left:
             return left
         is_ready = not behaviour.ready_delay and "ready" not in behaviour.never
-        if await self._writer.create_node(claim, is_ready=is_ready):
+        expanded = self._catalogue.launched(claim)
+        declared = () if expanded is None else expanded.declared_features
+        if await self._writer.create_node(claim, declared, is_ready=is_ready):
             return 0.0
         self._tell(claim, NAME_TAKEN, f"another node has the name {claim.name}")
         return NAME_TAKEN_SECONDS

@@ -49,10 +49,10 @@ class KwokWriter:
         except MissingError:
             return
 
-    async def create_node(self, claim: NodeClaim, *, is_ready: bool) -> bool:
+    async def create_node(self, claim: NodeClaim, declared: tuple[str, ...], *, is_ready: bool) -> bool:
         """Let the machine come up; return False where another node has its name."""
         try:
-            body = node_of(claim, is_ready=is_ready, features=self._features)
+            body = node_of(claim, is_ready=is_ready, features=self._features, declared=declared)
             await self._api.request("POST", NODES.path, body)
         except ConflictError as error:
             there = await self._node(claim)
