@@ -11,6 +11,7 @@ import msgspec
 
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.nodeclaims import LabelRequirement
+from kube_cel.functions_kube import has_shape
 
 NODE_NAME_FIELD = "metadata.name"
 WELL_KNOWN_LABELS = frozenset(
@@ -292,6 +293,10 @@ def _canonical(requirement: Requirement) -> Requirement:
 
 @lru_cache(maxsize=4096)
 def _on_labels(term: NodeSelectorTerm) -> tuple[Requirement, ...]:
+    for written in term.match_expressions:
+        # Kubernetes cannot parse such a term, so it matches no node, even with NotIn.
+        if written.operator in {"In", "NotIn"} and not all(has_shape("labelValue", one) for one in written.values):
+            return (Requirement(key=written.key),)
     return tuple(Requirement.of(written) for written in term.match_expressions)
 
 
