@@ -80,6 +80,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     )
     _add_input(simulate)
     _add_gates(simulate)
+    _add_scheduler_names(simulate)
     _add_now(simulate, "that of the dump, or else just after the last object was created")
     simulate.add_argument(
         "--score-profile",
@@ -138,6 +139,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     explain.add_argument("what", choices=["pod"], help="the kind of object")
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
     _add_gates(explain)
+    _add_scheduler_names(explain)
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
     claims = commands.add_parser("claims", help="list the cluster's claims and what they have", epilog=LIVE_EPILOG)
     dump = commands.add_parser("dump", help="print everything a cycle sees, for dra simulate", epilog=LIVE_EPILOG)
@@ -186,6 +188,25 @@ def _add_gates(command: argparse.ArgumentParser) -> None:
         default=DEFAULT_FEATURES,
         help="features of DRA to switch on or off, by the names of Kubernetes (default: as the operator's)",
     )
+
+
+def _add_scheduler_names(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--scheduler-name",
+        dest="scheduler_names",
+        metavar="NAME,…",
+        type=_names,
+        default="dra-scheduler",
+        help="whose pods are scheduled, as the operator's DRA_SCHEDULER_NAME (default: %(default)s)",
+    )
+
+
+def _names(text: str) -> frozenset[str]:
+    names = frozenset(filter(None, map(str.strip, text.split(","))))
+    if not names:
+        msg = "expected a comma list of names"
+        raise argparse.ArgumentTypeError(msg)
+    return names
 
 
 def _add_now(command: argparse.ArgumentParser, default: str) -> None:

@@ -33,7 +33,9 @@ def run_simulate(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError` where some of the input cannot be used, once the rest has been scheduled without it.
     """
-    world = complete(load(arguments.paths), arguments.namespace, arguments.now)
+    world = complete(
+        load(arguments.paths), arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names
+    )
     if world.problems and not world.objects:
         raise UnusableInputError(*world.problems)
     listener = _listener(world, arguments.explain, arguments.namespace)

@@ -11,6 +11,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
@@ -79,6 +80,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     unknown: tuple[UnknownField, ...] = ()
     stored_anyway: tuple[InputProblem, ...] = ()
     now: str
+    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""
@@ -90,12 +92,18 @@ def subject_of(value: KubernetesObject) -> ManifestSubject:
     return ManifestSubject(type(value).__name__, key_of(value))
 
 
-def complete(loaded: Loaded, namespace: str = "default", now: str | None = None, kept: Kept = Kept.STORABLE) -> World:
+def complete(
+    loaded: Loaded,
+    namespace: str = "default",
+    now: str | None = None,
+    kept: Kept = Kept.STORABLE,
+    scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
+) -> World:
     """Return what a cluster would make of these manifests; problems are listed, what else there is stands.
 
     Where no time is given it is that of the latest dump, or else a moment after everything was created.
     """
-    reader = _Reader(namespace, kept)
+    reader = _Reader(namespace, kept, scheduler_names)
     if loaded.others:
         reader.ignored[NO_OBJECT] = loaded.others
     for manifest in loaded.manifests:
@@ -109,6 +117,7 @@ def complete(loaded: Loaded, namespace: str = "default", now: str | None = None,
         unknown=tuple(reader.unknown),
         stored_anyway=tuple(reader.stored_anyway),
         now=now or loaded.now or time_after(objects),
+        scheduler_names=scheduler_names,
     )
 
 
@@ -123,13 +132,15 @@ class _Reader:
         "ignored",
         "policies",
         "problems",
+        "scheduler_names",
         "stored_anyway",
         "unknown",
         "values",
         "workloads",
     )
 
-    def __init__(self, namespace: str, kept: Kept) -> None:
+    def __init__(self, namespace: str, kept: Kept, scheduler_names: frozenset[str]) -> None:
+        self.scheduler_names = scheduler_names
         self._names = Names(namespace)
         self._kept = kept
         self._seen: dict[ManifestSubject, Manifest] = {}
@@ -241,7 +252,9 @@ def _admitted(reader: _Reader, pod: Pod) -> Iterator[Pod]:
 
 
 def _pods_of_workloads(reader: _Reader, pods: Iterable[Pod], given: Iterable[KubernetesObject]) -> list[Pod]:
-    maker = PodMaker(reader.workloads, pods, (value for value in given if isinstance(value, Node)))
+    maker = PodMaker(
+        reader.workloads, pods, (value for value in given if isinstance(value, Node)), reader.scheduler_names
+    )
     made: list[Pod] = []
     for workload in sorted(reader.workloads, key=lambda workload: (workload.kind, workload.key)):
         file = reader.files[ManifestSubject(workload.kind, workload.key)]

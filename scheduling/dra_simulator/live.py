@@ -31,7 +31,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
     """Tell what every node says to a pod of the cluster now. Raises `UnusableInputError`."""
     live = LiveCluster(arguments.context)
     objects = everything(live)
-    cluster = Cluster(features=arguments.features)
+    cluster = Cluster(arguments.scheduler_names, features=arguments.features)
     for value in objects:
         cluster.apply(value)
     pods = (value for value in objects if isinstance(value, Pod))

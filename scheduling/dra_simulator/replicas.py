@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
 
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.ids import ObjectKey
@@ -82,9 +81,12 @@ def workload_of(raw: Mapping[str, object]) -> Workload | None:
 class PodMaker:
     """Plays the controllers of all workloads of an input."""
 
-    __slots__ = ("_bosses", "_names", "_nodes", "_pods")
+    __slots__ = ("_bosses", "_names", "_nodes", "_pods", "_scheduler_names")
 
-    def __init__(self, workloads: Iterable[Workload], pods: Iterable[Pod], nodes: Iterable[Node]) -> None:
+    def __init__(
+        self, workloads: Iterable[Workload], pods: Iterable[Pod], nodes: Iterable[Node], scheduler_names: frozenset[str]
+    ) -> None:
+        self._scheduler_names = scheduler_names
         self._nodes = tuple(nodes)
         self._names: set[ObjectKey] = set()
         self._pods: defaultdict[str, list[Pod]] = defaultdict(list)
@@ -130,7 +132,7 @@ class PodMaker:
         pattern = msgspec.structs.replace(pattern, spec=spec)
         for node in self._nodes:
             if node.name not in served and static_refusal(pattern, node) is None:
-                there = msgspec.structs.replace(pattern, spec=_bound_or_pinned(spec, node.name))
+                there = msgspec.structs.replace(pattern, spec=_bound_or_pinned(spec, node.name, self._scheduler_names))
                 yield self._named(there, f"{workload.key.name}-{node.name}")
 
     def _named(self, pattern: Pod, name: str) -> Pod:
@@ -185,9 +187,9 @@ def _volumes(workload: Workload, template: WorkloadPodTemplate) -> dict[str, obj
     return {"volumes": [*(own if isinstance(own, list) else ()), *made]}
 
 
-def _bound_or_pinned(spec: PodSpec, node: str) -> PodSpec:
+def _bound_or_pinned(spec: PodSpec, node: str, scheduler_names: frozenset[str]) -> PodSpec:
     """Return the spec of a daemon's pod for one node; another scheduler has nothing to choose, so it is bound there."""
-    if spec.scheduler_name != DEFAULT_SCHEDULER_NAME:
+    if spec.scheduler_name not in scheduler_names:
         return msgspec.structs.replace(spec, node_name=node)
     return pinned(spec, node)
 

@@ -7,7 +7,6 @@ import msgspec
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME
 from dra_scheduling.fit.score_profiles import PACK, PROFILES
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -69,7 +68,7 @@ def simulate(
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
-    played = SimulatedCluster(_objects(world, whose), features, watchers, world.now, profile)
+    played = SimulatedCluster(_objects(world, whose), features, watchers, world.now, profile, world.scheduler_names)
     played.run()
     if nodes is Nodes.LAUNCHED:
         provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)
@@ -96,7 +95,7 @@ def cluster_of(
     world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
 ) -> Cluster:
     """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
-    cluster = Cluster(features=features, profile=PROFILES[profile])
+    cluster = Cluster(world.scheduler_names, features=features, profile=PROFILES[profile])
     for value in _objects(world, whose):
         cluster.apply(value)
     return cluster
@@ -105,7 +104,7 @@ def cluster_of(
 def _objects(world: World, whose: Whose) -> Iterator[KubernetesObject]:
     for value in world.objects:
         if whose is Whose.EVERYBODYS and isinstance(value, Pod):
-            spec = msgspec.structs.replace(value.spec, scheduler_name=DEFAULT_SCHEDULER_NAME)
+            spec = msgspec.structs.replace(value.spec, scheduler_name=min(world.scheduler_names))
             yield msgspec.structs.replace(value, spec=spec)
         else:
             yield value

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_builders import manifests
 from dra_cases.command import dra
 
 Write = Callable[[str, str], str]
@@ -164,6 +165,26 @@ def test_pods_of_other_schedulers_are_scheduled_on_demand() -> None:
     case = str(CASES / "pods-of-other-schedulers-are-left-alone.yaml")
     assert len(json.loads(dra("simulate", case).out)["bindRequests"]) == 1
     assert len(json.loads(dra("simulate", case, "--all-pods").out)["bindRequests"]) == 2
+
+
+@pytest.mark.parametrize(
+    ("names", "placed"),
+    [
+        ("dra-scheduler", ["p"]),
+        ("default-scheduler", ["agent-n1"]),
+        ("default-scheduler, dra-scheduler", ["agent-n1", "p"]),
+    ],
+)
+def test_pods_and_daemons_of_the_given_scheduler_names_are_scheduled(names: str, placed: list[str]) -> None:
+    labels = {"app": "agent"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [manifests.container("main")]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    agent = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "agent"}, "spec": spec}
+    text = "\n".join(map(json.dumps, (manifests.node("n1"), manifests.pod("p"), agent)))
+
+    result = json.loads(dra("simulate", "-", "--scheduler-name", names, text=text).out)
+
+    assert [request["spec"]["podName"] for request in result["bindRequests"]] == placed
 
 
 def test_the_namespace_of_objects_that_name_none_can_be_chosen() -> None:

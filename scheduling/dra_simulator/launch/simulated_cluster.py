@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.events import (
@@ -124,9 +125,16 @@ class SimulatedCluster:
         watchers: Sequence[Watcher],
         now: str,
         profile: str = PACK.name,
+        scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
     ) -> None:
         self._reporter = _Reporter(watchers, now)
-        settings = SchedulerSettings(features=features, cooldown_seconds=COOLDOWN_SECONDS, profile=profile, plan=PLANS)
+        settings = SchedulerSettings(
+            scheduler_names=scheduler_names,
+            features=features,
+            cooldown_seconds=COOLDOWN_SECONDS,
+            profile=profile,
+            plan=PLANS,
+        )
         self._scheduler = Scheduler(settings, reporter=self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
         self._time = max(seconds_of(now) - PLANS.idle_seconds, 0.0)
