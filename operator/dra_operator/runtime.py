@@ -37,6 +37,7 @@ from dra_operator.watch.tuning import WATCH_SECONDS
 from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 FINISH_SECONDS = 4.0
@@ -184,6 +185,8 @@ class Runtime:
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
         self._intake = Intake(self.cache, self.watches, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
+        if Pod in self.watches:
+            self.watches[Pod].shortcut = partial(self.observe, Pod)
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
         for resource in self.watches.resources:

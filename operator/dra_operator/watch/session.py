@@ -3,12 +3,13 @@
 Kopf accepts a session of the operator's own (`kopf.AiohttpSession`). Its responses decode lists with orjson, several
 times faster than Kopf would, and note what was listed; of watches they note versions, bookmarks and signs of life, and
 pass whole lines on, but for the echoes of own writes: Kopf takes longer over an event than everything else here.
+A kind with a `shortcut` skips Kopf's workers for the same reason: Kopf gets empty pages and bookmarks instead.
 """
 
 import asyncio
 import re
 import ssl
-from collections.abc import AsyncIterator, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
 from http import HTTPStatus
 from types import SimpleNamespace
 from typing import Any
@@ -21,12 +22,13 @@ from dra_kube.resources import Resource
 from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
 from dra_operator.metrics import WATCH_EVENTS
-from dra_operator.watch.watches import Watch, Watches
+from dra_operator.watch.watches import Shortcut, Watch, Watches
 
 ERROR = b'{"type":"ERROR"'
 BOOKMARK = b'{"type":"BOOKMARK"'
 GONE = b'"code":410'
 GONE_LINE = b'{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n'
+BOOKMARK_LINE = BOOKMARK + b',"object":{"metadata":{"resourceVersion":"%d"}}}'
 VERSION = re.compile(rb'"resourceVersion":"(\d+)"')
 # What Kopf would answer by stopping the operator, a reconnection mends; not in a tight loop though.
 ERROR_PAUSE = 1.0
@@ -104,12 +106,15 @@ class _Response(aiohttp.ClientResponse):
         metadata = page.get("metadata") or {}
         for item in items:
             item["metadata"].pop("managedFields", None)
+        shortcut = watch.shortcut if watch.is_level else None
         watch.page(
             ((item["metadata"]["uid"], version_of(item)) for item in items),
             version_of(page),
             first="continue" not in self.url.query,
             last=not metadata.get("continue"),
         )
+        if shortcut is not None:
+            page["items"] = [item for item in items if not _is_taken(shortcut, {"type": None, "object": item})]
         return page
 
     def _watch(self) -> Watch | None:
@@ -161,13 +166,34 @@ class _Stream:
             lines, newline, rest = (rest + chunk).rpartition(b"\n")
             if not newline:
                 continue
-            kept = [line for line in lines.split(b"\n") if self._goes_on(line)]
+            kept = list(self._for_kopf(lines.split(b"\n")))
             if kept and (failure := _failure(kept[-1])):
+                # Or Kopf would resume from before the events that were taken in, and they would come again.
+                yield b"".join(line + newline for line in kept[:-1])
                 _log.warning("the server ended a watch", kind=self._observed.resource.plural, answer=failure)
                 await asyncio.sleep(ERROR_PAUSE)
                 raise aiohttp.ClientPayloadError(failure)
             if kept:
                 yield b"\n".join(kept) + newline
+
+    def _for_kopf(self, lines: Iterable[bytes]) -> Iterator[bytes]:
+        """Yield what Kopf has to read; it resumes a watch from the version of the last line."""
+        watch, skipped = self._observed, 0
+        for line in lines:
+            # Nothing overtakes what Kopf is still delivering, such as the entries of a list.
+            shortcut = watch.shortcut if watch.is_level else None
+            if not self._goes_on(line):
+                continue
+            # A watch is level no longer if the line was a change, and not a bookmark or an error.
+            if shortcut is not None and not watch.is_level and _is_taken(shortcut, orjson.loads(line)):
+                skipped = watch.progress
+                continue
+            if skipped:
+                yield BOOKMARK_LINE % skipped
+                skipped = 0
+            yield line
+        if skipped:
+            yield BOOKMARK_LINE % skipped
 
     def _goes_on(self, line: bytes) -> bool:
         found = None if line.startswith(ERROR) else VERSION.search(line)
@@ -180,6 +206,15 @@ class _Stream:
             return True
         WATCH_EVENTS.labels(self._observed.resource.plural, "echo").inc()
         return False
+
+
+def _is_taken(shortcut: Shortcut, event: Mapping[str, Any]) -> bool:
+    try:
+        shortcut(event)
+    except Exception:  # noqa: BLE001  it would end the watch; Kopf delivers the event again
+        _log.exception("an event could not be taken in")
+        return False
+    return True
 
 
 def _failure(line: bytes) -> str:

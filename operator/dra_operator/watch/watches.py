@@ -5,12 +5,14 @@ silence. `dra_operator.watch.session` reads those off the wire and records them 
 which also puts right what per-object delivery can bring out of order: what a list has overtaken is not told again.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
 
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import WATCHED
 
 Listed = Callable[[Resource, frozenset[str]], None]
+Shortcut = Callable[[Mapping[str, Any]], None]
 Clock = Callable[[], float]
 
 
@@ -40,10 +42,13 @@ class Watch:
         "last_word",
         "lists",
         "resource",
+        "shortcut",
     )
 
     def __init__(self, resource: Resource, clock: Clock, on_listed: Listed) -> None:
         self.resource = resource
+        self.shortcut: Shortcut | None = None
+        """Takes in a decoded event straight from the wire, in the place of Kopf's handler."""
         self.lists = 0
         self.last_word = self.last_attempt = self.last_news = clock()
         """`last_news` is the time of the last list, event or bookmark: that a watch was accepted is none."""

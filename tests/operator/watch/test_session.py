@@ -1,6 +1,7 @@
 import asyncio
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from typing import Any
 
 import aiohttp
 import pytest
@@ -10,7 +11,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, no_tls, serving
 from dra_operator.api_resources import PODS
 from dra_operator.watch import session as session_module
-from dra_operator.watch.session import open_session
+from dra_operator.watch.session import open_session, version_of
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.pods import Pod
 
@@ -264,3 +265,52 @@ async def test_asking_is_noted_even_where_nobody_answers(world: World) -> None:
 
     assert "pods" not in world.watches.abandoned(60)
     assert "pods" in world.watches.silent(60)
+
+
+def take_shortcut(world: World, *, failing: int = 0) -> list[int]:
+    """Gives the watch of pods a shortcut; returns the versions that take it."""
+    taken: list[int] = []
+
+    def shortcut(event: Mapping[str, Any]) -> None:
+        version = version_of(event["object"])
+        assert version != failing
+        world.watches[Pod].admit(event["type"], "a", version)
+        taken.append(version)
+
+    world.watches[Pod].shortcut = shortcut
+    return taken
+
+
+async def test_kopf_gets_one_bookmark_for_the_changes_that_take_the_shortcut(world: World) -> None:
+    taken = take_shortcut(world)
+    world.chunks = [line("ADDED", 5) + line("DELETED", 6)]
+
+    assert json.loads(await world.watch()) == {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "6"}}}
+    assert taken == [5, 6]
+
+
+async def test_no_change_overtakes_the_entries_of_a_list(world: World) -> None:
+    taken = take_shortcut(world)
+    world.watches[Pod].page([("a", 1)], 2, first=True, last=True)
+    world.chunks = [line("DELETED", 6)]
+
+    assert (await world.watch(), taken) == (line("DELETED", 6), [])
+
+
+async def test_a_change_that_fails_on_the_shortcut_is_left_to_kopf(world: World) -> None:
+    taken = take_shortcut(world, failing=6)
+    world.chunks = [line("ADDED", 5) + line("MODIFIED", 6) + line("DELETED", 7)]
+
+    assert [json.loads(one)["type"] for one in (await world.watch()).splitlines()] == [
+        "BOOKMARK",
+        "MODIFIED",
+        "DELETED",
+    ]
+    assert taken == [5]
+
+
+async def test_a_list_that_takes_the_shortcut_is_synced_without_kopf(world: World) -> None:
+    taken = take_shortcut(world)
+    world.pages = {"": {"metadata": {"resourceVersion": "9"}, "items": [entry("a", 1)]}}
+
+    assert (await world.list(), taken, world.watches[Pod].is_synced) == ([], [1], True)
