@@ -4,6 +4,7 @@ import argparse
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -44,11 +45,16 @@ class Section(msgspec.Struct, frozen=True):
     """The arguments of the command that `measure` takes by name, after the function that shows progress."""
 
 
+BINDS_WITHOUT_DEVICES = {
+    f"binds-{one.kind}": Section(partial(binds.measure, workloads=(one,)), binds.table) for one in binds.WITHOUT_DEVICES
+}
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
     "pod-rules": Section(pod_rules.measure, pod_rules.table, ("workloads", "size")),
     "binds": Section(binds.measure, binds.table),
-    "start-up": Section(startup.measure, startup.table),
+    **BINDS_WITHOUT_DEVICES,
+    "start-up": Section(partial(startup.measure, startup.PLAIN), startup.table, ("size",)),
+    "operator-memory": Section(partial(startup.measure, startup.WITH_TERMS), startup.table, ("size",)),
     "searches": Section(searches.measure, searches.table),
     "one-pod": Section(sweeps.measure, sweeps.table),
     "memory": Section(memory.measure, memory.table),
@@ -86,7 +92,9 @@ def _arguments() -> argparse.Namespace:
     known = ", ".join((*SECTIONS, *GROUPS))
     parser.add_argument("--only", type=names, default=(), help=f"comma list of {known}")
     parser.add_argument("--rows", dest="workloads", type=pod_rules.workloads_named, help="of pod-rules: plain,spread-*")
-    parser.add_argument("--nodes", dest="size", type=int, help="of pod-rules: scale it to this many nodes")
+    parser.add_argument(
+        "--nodes", dest="size", type=int, help="scale pod-rules, start-up or operator-memory to this many nodes"
+    )
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument("--no-page", action="store_true", help=f"leave {page.PAGE.name} as it is")

@@ -28,6 +28,7 @@ class Workload(msgspec.Struct, frozen=True):
 
     kind: str
     pods: int
+    nodes: int = NODES
 
 
 class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -43,7 +44,8 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     costs: dict[str, Cost]
 
 
-WORKLOADS = (Workload("plain", 2_000), Workload("extended", 4_000), Workload("template", 4_000))
+WORKLOADS = (Workload("extended", 4_000), Workload("template", 4_000))
+WITHOUT_DEVICES = (Workload("plain", 2_000), Workload("spread", 2_000), Workload("anti-affinity", 2_000, nodes=2_000))
 Scheduler = Callable[[ControlPlane], AbstractContextManager[Mapping[str, int]]]
 """Starts a scheduler beside a control plane; yields the process ids by name."""
 
@@ -118,7 +120,7 @@ def measure_one(workload: Workload, name: str, say: Say) -> Binds:
 async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Mapping[str, int], say: Say) -> Binds:
     async with Load(plane) as load:
         await load.create([world.namespace()])
-        await load.create([*world.cluster(NODES), world.claim_template()])
+        await load.create([*world.cluster(workload.nodes), world.claim_template()])
         await asyncio.sleep(SETTLE_SECONDS)
         pods = [world.pod(number, CONTESTANTS[name].scheduler_name, workload.kind) for number in range(workload.pods)]
         before, writes_before = costs(pids), await load.writes()

@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 import msgspec
 
@@ -16,9 +16,19 @@ from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
 
 NODES = 5_000
-PODS = 20_000
 LOOK_SECONDS = 0.1
 WITHIN_SECONDS = 300.0
+
+
+class Population(msgspec.Struct, frozen=True):
+    """The pods that run: how many on each node, and the pod of a number on a node."""
+
+    per_node: int
+    pod: Callable[[int, str], world.Json]
+
+
+PLAIN = Population(4, world.running_pod)
+WITH_TERMS = Population(10, world.pod_with_terms)
 
 
 class StartUp(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -32,33 +42,36 @@ class StartUp(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     peak_mib: float
 
 
-def measure(say: Say) -> list[StartUp]:
-    """Measure a start beside many nodes and pods, one of which waits for a device."""
+def measure(population: Population, say: Say, size: int = NODES) -> list[StartUp]:
+    """Measure a start beside `size` nodes and their pods, one of which waits for a device."""
     with ControlPlane() as plane:
         install(plane.client(), DEVELOPMENT)
         with operator(plane, "dra-operator", account="dra-scheduler") as running:
-            return [asyncio.run(_measure(plane, running, say))]
+            return [asyncio.run(_measure(plane, running, population, size, say))]
 
 
-async def _measure(plane: ControlPlane, running: RunningOperator, say: Say) -> StartUp:
+async def _measure(
+    plane: ControlPlane, running: RunningOperator, population: Population, nodes: int, say: Say
+) -> StartUp:
+    pods = nodes * population.per_node
     async with Load(plane) as load:
-        say(f"creating {NODES:,} nodes and slices and {PODS:,} pods (a minute or two)")
+        say(f"creating {nodes:,} nodes and slices and {pods:,} pods (a minute or two)")
         await load.create([world.namespace()])
-        await load.create(world.cluster(NODES))
-        await load.create(world.running_pod(number, world.node_name(number % NODES)) for number in range(PODS))
+        await load.create(world.cluster(nodes))
+        await load.create(population.pod(number, world.node_name(number % nodes)) for number in range(pods))
         await load.create([world.pod(0, "dra-scheduler", "extended")])
         async with load.bound_pods() as bound:
-            await bound.until(PODS, WITHIN_SECONDS)
+            await bound.until(pods, WITHIN_SECONDS)
             started = time.monotonic()
             running.start()
-            first_bound = asyncio.create_task(bound.until(PODS + 1, WITHIN_SECONDS))
+            first_bound = asyncio.create_task(bound.until(pods + 1, WITHIN_SECONDS))
             ready = await _until_ready(running)
             say(f"ready after {ready - started:.1f} s")
             last = await first_bound
         own = cost(running.pid)
     return StartUp(
-        nodes=NODES,
-        pods=PODS + 1,
+        nodes=nodes,
+        pods=pods + 1,
         ready_seconds=ready - started,
         first_bound_seconds=last - started,
         cpu_seconds=own.cpu,

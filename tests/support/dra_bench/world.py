@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from typing import Any
 
+from dra_bench.pod_workloads import APP, ZONE
 from dra_builders import manifests
 
 Json = dict[str, Any]
@@ -13,7 +14,17 @@ RESOURCE = "example.com/gpu"
 TEMPLATE = "one-gpu"
 NAMESPACE = "bench"
 DEVICES = 8
+ZONES = 3
+REPLICAS = 50
+"""So many running pods with affinity terms belong to one application."""
 TOLERATION = {"key": "node.kubernetes.io/not-ready", "operator": "Exists", "effect": "NoExecute"}
+SAME_APP = {"labelSelector": {"matchLabels": APP}}
+BY_ZONE = {**SAME_APP, "topologyKey": ZONE, "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}
+APART = {"requiredDuringSchedulingIgnoredDuringExecution": [{**SAME_APP, "topologyKey": manifests.HOSTNAME}]}
+RULES: dict[str, Json] = {
+    "spread": {"topologySpreadConstraints": [BY_ZONE]},
+    "anti-affinity": {"affinity": {"podAntiAffinity": APART}},
+}
 
 
 def node_name(number: int) -> str:
@@ -22,7 +33,11 @@ def node_name(number: int) -> str:
 
 def node(number: int) -> Json:
     name = node_name(number)
-    made = manifests.node(name, resources={"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti"})
+    made = manifests.node(
+        name,
+        labels={ZONE: f"zone-{number % ZONES}"},
+        resources={"cpu": "64", "memory": "256Gi", "ephemeral-storage": "1Ti"},
+    )
     made["metadata"]["uid"] = name
     return made
 
@@ -55,7 +70,7 @@ def claim_template() -> Json:
 
 
 def pod(number: int, scheduler: str, kind: str) -> Json:
-    """A pod of a kind: `plain`, `extended` (one device by resource name) or `template` (one device by claim)."""
+    """A pod of a kind: `plain`, `extended` (one device by resource name), `template` (by claim), or one of `RULES`."""
     resources: Json = {"requests": {"cpu": "100m", "memory": "64Mi"}}
     claims: list[Json] = []
     if kind == "extended":
@@ -68,8 +83,9 @@ def pod(number: int, scheduler: str, kind: str) -> Json:
     return {
         "apiVersion": "v1",
         "kind": "Pod",
-        "metadata": {"name": name, "namespace": NAMESPACE},
+        "metadata": {"name": name, "namespace": NAMESPACE, **({"labels": APP} if kind in RULES else {})},
         "spec": {
+            **RULES.get(kind, {}),
             "schedulerName": scheduler,
             "terminationGracePeriodSeconds": 0,
             "containers": [container],
@@ -91,6 +107,21 @@ def running_pod(number: int, node_: str) -> Json:
     container = body["spec"]["containers"][0]
     container["env"] = [{"name": f"SETTING_{index}", "value": "a value of some length"} for index in range(20)]
     container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
+    return body
+
+
+def pod_with_terms(number: int, node_: str) -> Json:
+    """A running pod that avoids the nodes of its application's other pods, and prefers their zones."""
+    body = running_pod(number, node_)
+    labels = {"app.kubernetes.io/instance": f"service-{number // REPLICAS}"}
+    body["metadata"]["labels"] |= labels
+    by_host, by_zone = (
+        {"labelSelector": {"matchLabels": labels}, "topologyKey": key} for key in (manifests.HOSTNAME, ZONE)
+    )
+    body["spec"]["affinity"] = {
+        "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [by_host]},
+        "podAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "podAffinityTerm": by_zone}]},
+    }
     return body
 
 
