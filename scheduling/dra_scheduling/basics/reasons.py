@@ -64,15 +64,18 @@ class FoldedReason(msgspec.Struct, frozen=True, kw_only=True):
     asides: tuple[str, ...] = ()
 
 
-def fold(refusals: Iterable[Refusal]) -> tuple[FoldedReason, ...]:
-    """Return one entry per distinct refusal, the one that holds on most nodes first, with the nearest miss's figure."""
+def fold(refusals: Iterable[Refusal], repeated: Iterable[tuple[Refusal, int]] = ()) -> tuple[FoldedReason, ...]:
+    """Return one entry per distinct refusal, the one that holds on most nodes first, with the nearest miss's figure.
+
+    `repeated` are more refusals, each with its number of nodes.
+    """
     every = tuple(refusals)
     # Nodes that look the same share one object, so that thousands of them are few.
     distinct = {id(refusal): refusal for refusal in every}
     counts: Counter[tuple[str, str]] = Counter()
     nearest: dict[tuple[str, str], Refusal] = {}
-    for identity, nodes in Counter(map(id, every)).items():
-        refusal = distinct[identity]
+    counted = [(distinct[identity], nodes) for identity, nodes in Counter(map(id, every)).items()]
+    for refusal, nodes in (*counted, *(one for one in repeated if one[1])):
         key = (refusal.reason, refusal.message)
         counts[key] += nodes
         best = nearest.get(key)

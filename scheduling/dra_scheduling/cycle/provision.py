@@ -21,6 +21,7 @@ from dra_scheduling.cycle.plan_batch import BatchState, PlanBatch, PlanRefused, 
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.terminating_pods import TerminatingPods, TerminatingState
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
+from dra_scheduling.fit.node_unschedulable import starts_with_node
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -368,8 +369,8 @@ class Provisioner:
 
 
 def is_for_nodes(outcome: Unschedulable) -> bool:
-    """Whether it is the nodes that refuse the pod, and not something that holds whatever nodes there are."""
-    return all(reason.nodes for reason in outcome.reasons)
+    """Whether a plan could help: the nodes refuse the pod, and it is no daemon that only waits for its own node."""
+    return all(reason.nodes for reason in outcome.reasons) and not starts_with_node(outcome.pod)
 
 
 def _moment(now: float) -> str:

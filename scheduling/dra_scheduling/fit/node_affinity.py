@@ -4,8 +4,9 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.requirements import term_matches, terms_text
+from dra_scheduling.basics.requirements import NODE_NAME_FIELD, term_matches, terms_text
 from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
@@ -67,11 +68,13 @@ class NodeAffinityRule(Rule[NodeSelector]):
 
     def filter(self, prepared: NodeSelector, host: Host) -> Refusal | None:
         """Return the refusal of a node that no term matches."""
-        if any(map(host.meets, prepared.node_selector_terms)):
-            return None
-        return refused(
-            "NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms_text(prepared.node_selector_terms)})"
-        )
+        return None if any(map(host.meets, prepared.node_selector_terms)) else _mismatch(prepared)
+
+    def only_nodes(self, prepared: NodeSelector) -> OnlyNodes | None:
+        """Return the node if all terms name the same one in `matchFields`, as those of DaemonSet pods do."""
+        named = {_named_nodes(term) for term in prepared.node_selector_terms}
+        names = named.pop() if len(named) == 1 else ()
+        return OnlyNodes(names, _mismatch(prepared)) if len(names) == 1 else None
 
     def score(self, wanted: Wanted, _: RuleView) -> RuleScore | None:
         """Return a score by the preferred node affinity, None if the pods have none."""
@@ -89,3 +92,13 @@ def preferred_weight(pod: Pod, node: Node) -> int:
 
 def _pairs(labels: Mapping[str, str]) -> str:
     return ",".join(f"{key}={labels[key]}" for key in sorted(labels))
+
+
+def _mismatch(selector: NodeSelector) -> Refusal:
+    return refused(
+        "NodeAffinityMismatch", f"{MISMATCH}: required affinity ({terms_text(selector.node_selector_terms)})"
+    )
+
+
+def _named_nodes(term: NodeSelectorTerm) -> tuple[str, ...]:
+    return next((one.values for one in term.match_fields if (one.key, one.operator) == (NODE_NAME_FIELD, "In")), ())
