@@ -191,6 +191,13 @@ spec:
                     x-kubernetes-int-or-string: true
                     minimum: 0
                     pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                volumeAttachLimits:
+                  description: >-
+                    How many volumes a node can attach, by name of the CSI driver, as its CSINode will report.
+                    Nodes are planned without a limit for other drivers.
+                  type: object
+                  maxProperties: 64
+                  additionalProperties: {type: integer, format: int32, minimum: 0}
                 devices:
                   description: The devices that drivers will publish on the node, one pool a driver.
                   type: object

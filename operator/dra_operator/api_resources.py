@@ -14,6 +14,7 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode
 
 BY_KIND: Mapping[Kind, Resource] = {kind.model: Resource.of(kind.model) for kind in REGISTRY}
 """Of each kind the version that is looked for first."""
@@ -23,6 +24,7 @@ NODES = BY_KIND[Node]
 CLAIMS = BY_KIND[ResourceClaim]
 VOLUMES = BY_KIND[PersistentVolume]
 VOLUME_CLAIMS = BY_KIND[PersistentVolumeClaim]
+CSI_NODES = BY_KIND[CSINode]
 SLICES = BY_KIND[ResourceSlice]
 BIND_REQUESTS = BY_KIND[BindRequest]
 NODE_POOLS = BY_KIND[NodePool]

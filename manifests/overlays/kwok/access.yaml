@@ -43,6 +43,9 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [delete]
+  - apiGroups: [storage.k8s.io]
+    resources: [csinodes]
+    verbs: [create]
   # As their DRA drivers.
   - apiGroups: [resource.k8s.io]
     resources: [resourceslices]

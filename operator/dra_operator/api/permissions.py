@@ -10,6 +10,7 @@ from dra_operator.api.leases import lease_name
 from dra_operator.api_resources import (
     BIND_REQUESTS,
     CLAIMS,
+    CSI_NODES,
     INSTANCE_TYPES,
     NODE_CLAIMS,
     NODE_POOLS,
@@ -102,6 +103,7 @@ def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[
 def _for_kwok() -> list[Permission]:
     wanted = [_on(NODE_CLAIMS, "patch"), _on(NODE_CLAIMS, "patch", "status"), _on(NODE_CLAIMS, "delete")]
     wanted += [_on(NODES, verb) for verb in ("get", "create", "delete")] + [_on(NODES, "patch", "status")]
+    wanted.append(_on(CSI_NODES, "create"))
     wanted += [_on(SLICES, verb) for verb in ("create", "update", "delete")]
     wanted += [_on(PODS, "delete"), _on(PODS, "patch", "status")]
     lease = Permission(verb="", group="coordination.k8s.io", resource="leases", namespace="kube-node-lease")

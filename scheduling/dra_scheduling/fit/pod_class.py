@@ -41,6 +41,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Ranking
+from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
@@ -111,6 +112,11 @@ class PodClass:
         domains = [one for check in self.checks if (one := check.domains) is not None]
         self.only_nodes = next(filter(None, (rule.only_nodes(prepared) for rule, prepared in self.checks)), None)
         self.ranking = Ranking(domains, self.profile.order(), self.only_nodes)
+
+    @property
+    def view(self) -> RuleView:
+        """The cluster that its rules were prepared for."""
+        return self._rulebook.view
 
     def apart(self) -> "PodClass":
         """Return the same class without the answers that are kept for it."""

@@ -21,10 +21,11 @@ from dra_scheduling.instancetypes.offerings import (
     type_requirements,
 )
 from dra_scheduling.instancetypes.slice_templates import published_slices, template_slices, with_values
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.instancetypes import InstanceDevices, InstanceOffering, InstanceType, InstanceTypeSpec
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode, CSINodeDriver, CSINodeSpec, VolumeNodeResources
 from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, Scope, TemplateDevices
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
 
@@ -63,6 +64,7 @@ class Expanded(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     offered: dict[str, Quantity]
     allocatable: Resources
     drivers: dict[str, int]
+    volume_attach_limits: dict[str, int]
     declared_features: tuple[str, ...] = ()
     candidate: DeviceHostType
     devices: ExpandedDevices
@@ -98,8 +100,14 @@ class Expanded(msgspec.Struct, frozen=True, kw_only=True, eq=False):
         A pool has the name of the node; the devices have the names of the template devices. Attributes that devices
         only agree on have a value here.
         """
-        owner = OwnerReference(api_version="v1", kind="Node", name=node_name, uid=node_uid, controller=True)
-        return published_slices(_published_pools(self.devices), owner, generation)
+        return published_slices(_published_pools(self.devices), _owner(node_name, node_uid), generation)
+
+    def csi_node(self, node_name: str, *, node_uid: str) -> CSINode | None:
+        """Return the CSINode of a node of this type, None if the type names no CSI driver."""
+        limits = sorted(self.volume_attach_limits.items())
+        drivers = tuple(CSINodeDriver(name, node_name, VolumeNodeResources(count)) for name, count in limits)
+        meta = ObjectMeta(name=node_name, owner_references=(_owner(node_name, node_uid),))
+        return CSINode(meta, CSINodeSpec(drivers)) if drivers else None
 
 
 def expand(
@@ -158,6 +166,7 @@ def _expanded(content: _Content[InstanceTypeSpec], features: Features) -> Expand
         declared_features=spec.declared_features,
         allocatable=_whole(offered),
         drivers={pool.driver: len(pool.devices) for pool in devices.pools},
+        volume_attach_limits=spec.volume_attach_limits,
         candidate=DeviceHostType(name=name, devices=devices.templates, offerings=available or (NOWHERE,)),
         devices=devices,
         warnings=(*findings.warnings, *devices.warnings),
@@ -211,3 +220,7 @@ def _whole(offered: Mapping[str, Quantity]) -> Resources:
         for name, amount in sorted(offered.items())
     }
     return Resources({name: amount for name, amount in units.items() if amount > 0})
+
+
+def _owner(node_name: str, node_uid: str) -> OwnerReference:
+    return OwnerReference(api_version="v1", kind="Node", name=node_name, uid=node_uid, controller=True)

@@ -42,6 +42,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     offerings: tuple[MachineOffering, ...] = ()
     allocatable: Mapping[str, int] = {}
     capacity: Mapping[str, int] = {}
+    volume_attach_limits: Mapping[str, int] = {}
     devices: DeviceHostType
     equivalent: int = 0
     declared_features: tuple[str, ...] = ()
@@ -86,6 +87,7 @@ def machine_of(instance_type: str, expanded: Expanded, devices: DeviceHostType) 
         allocatable=dict(expanded.allocatable.items()),
         capacity=in_base_units(expanded.capacity.items()),
         devices=devices,
+        volume_attach_limits=expanded.volume_attach_limits,
         equivalent=id(expanded.devices),
         declared_features=expanded.declared_features,
     )

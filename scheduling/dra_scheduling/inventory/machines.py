@@ -32,6 +32,7 @@ class MachineTable:
 
     __slots__ = (
         "_bit_of",
+        "_by_attach_limit",
         "_by_offer",
         "_candidates",
         "_load",
@@ -47,6 +48,7 @@ class MachineTable:
         self.everything = (1 << len(self.machines)) - 1
         self._bit_of = {machine.name: 1 << number for number, machine in enumerate(self.machines)}
         self._load = DaemonSetLoad(self.machines)
+        self._by_attach_limit: dict[str, dict[int, int]] = {}
         self._by_offer: dict[frozenset[str], tuple[tuple[frozenset[str], int], ...]] = {}
         self._offered: dict[Hashable, tuple[int, list[float]]] = {}
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
@@ -79,6 +81,14 @@ class MachineTable:
     ) -> Mapping[tuple[HostPort, ObjectKey], int]:
         """Return the wanted ports that DaemonSets will have, and whose they are, each with the machines."""
         return self._load.holding_port(wanted, requirements) if wanted else {}
+
+    def by_attach_limit(self, driver: str) -> Mapping[int, int]:
+        """Return the machines that have an attach limit for a CSI driver, by that limit."""
+        if driver not in self._by_attach_limit:
+            limits = [machine.volume_attach_limits.get(driver) for machine in self.machines]
+            known = {limit for limit in limits if limit is not None}
+            self._by_attach_limit[driver] = {limit: _bits(one == limit for one in limits) for limit in known}
+        return self._by_attach_limit[driver]
 
     def room(self, requirements: Requirements) -> MachineRoom:
         """Return what DaemonSets leave of the machines on a host with these requirements."""

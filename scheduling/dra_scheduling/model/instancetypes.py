@@ -1,6 +1,9 @@
 """InstanceTypes (dra-scheduler.dev/v1alpha1): a kind of machine, with the devices that its drivers will publish."""
 
 from enum import Enum, auto
+from typing import Annotated
+
+from msgspec import Meta
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
@@ -88,7 +91,10 @@ class InstanceDevices(Value, frozen=True):
 
 
 class InstanceTypeSpec(Value, frozen=True):
-    """What the machine is, has and costs. What pods may have is `capacity` without `overhead`."""
+    """What the machine is, has and costs. What pods may have is `capacity` without `overhead`.
+
+    `volume_attach_limits` has, by CSI driver, the count that the CSINode of such a node will have.
+    """
 
     offerings: tuple[InstanceOffering, ...]
     capacity: dict[str, Quantity]
@@ -96,6 +102,7 @@ class InstanceTypeSpec(Value, frozen=True):
     requirements: tuple[LabelRequirement, ...] = ()
     overhead: dict[str, Quantity] = {}
     devices: InstanceDevices = InstanceDevices()
+    volume_attach_limits: dict[str, Annotated[int, Meta(ge=0)]] = {}
 
 
 class Failure(Enum):

@@ -3,11 +3,12 @@
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.rules import first_resource_refusal
 from dra_scheduling.inventory import MachineTable
-from dra_scheduling.provisioning.host_refusals import FULL, TAKEN, most_specific
+from dra_scheduling.provisioning.host_refusals import FULL, TAKEN, as_host_refusal, most_specific
 from dra_scheduling.provisioning.instance_types_host import InstanceTypesHost, has_planned_claim
 from dra_scheduling.provisioning.open_domains import in_open_domains
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.pod_requirements import Variant
 
 
@@ -27,6 +28,34 @@ def evaluate_host(
     host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
 ) -> HostPlacement | Refusal:
     """Return what the host would become with the pod, or the first reason why it cannot take it."""
+    if not asked.has_storage:
+        return _in_some_domain(host, asked, variant, context)
+    choices = unsuited(host, asked, variant, context) or volume_variants(host, asked, variant, context)
+    if isinstance(choices, Refusal):
+        return choices
+    refusals = []
+    for choice in choices:
+        found = _in_some_domain(host, asked, choice, context)
+        if isinstance(found, HostPlacement):
+            return found
+        refusals.append(found)
+    return refusals[0]
+
+
+def volume_variants(
+    host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
+) -> list[Variant] | Refusal:
+    """Return the variant narrowed in each way that lets the pod have its volumes on the host; at least one."""
+    known = host.requirements
+    if host.spec.node is None and variant.requirements and known.conflict(variant.requirements) is None:
+        known = known.narrowed(variant.requirements)
+    found = HostVolumes(context.volumes, asked.pod, host.spec, known, host.types).narrowings()
+    return as_host_refusal(found) if isinstance(found, Refusal) else [variant.within(one) for one in found]
+
+
+def _in_some_domain(
+    host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
+) -> HostPlacement | Refusal:
     if not asked.domain_checks:
         return _evaluate(host, asked, variant, context)
     choices = in_open_domains(host, asked, variant)

@@ -47,9 +47,8 @@ class Hosts:
             published, cluster.ledger, cluster.inventory.bindings(), situation.replanning, cluster.journal
         )
         self.context = PlanContext.of(cluster, allocator, budget)
-        if self.context.placed:
-            for uid in sorted(situation.going):
-                cluster.placements.discount(uid)
+        for uid in sorted(situation.going):
+            cluster.placements.discount(uid)
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
         for host in planned_nodes(cluster, situation.in_flight):
             # What has become a node has registered, whatever others of its type did.

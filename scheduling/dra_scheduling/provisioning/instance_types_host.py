@@ -30,6 +30,7 @@ from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.node_allocatable_resources import beyond, plus
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.state.host_ports import daemon_port_refusal
 from dra_scheduling.template_devices import Allotment, UnfinishedSearch
@@ -98,6 +99,8 @@ class InstanceTypesHost(ResourceHost):
         held = self._table.holding_port(pod_class.ports, self.requirements)
         if held and not self._keep(~reduce(or_, held.values())):
             yield from (daemon_port_refusal(*taken) for taken, machines in held.items() if machines & self.types)
+        if self._asked.has_storage:
+            yield from self._require_attachments()
         if pod_class.has_devices:
             if not self._keep(~node.reserve_for_daemons(self._context).contested_within(self.requirements)):
                 yield host_refusal("DaemonSetsContend", "its DaemonSets ask for more devices than there are")
@@ -210,6 +213,14 @@ class InstanceTypesHost(ResourceHost):
             return [self._conflict(wanted, known.of(wanted.key)) for wanted in found]
         self.requirements = known.narrowed(variant.requirements)
         return []
+
+    def _require_attachments(self) -> Iterator[Refusal]:
+        volumes = HostVolumes(self._context.volumes, self.pod, self._node.spec, self.requirements, self.types)
+        left = volumes.attaching_types()
+        if isinstance(left, Refusal):
+            yield as_host_refusal(left)
+        else:
+            self.types = left
 
     def _accept(self, answer: Allotment) -> Refusal | None:
         """Narrow the host to where the devices are, which may leave no offering."""

@@ -42,9 +42,10 @@ class PendingPod:
         "_classes",
         "_content",
         "_features",
+        "_group",
         "checks",
         "domain_checks",
-        "group",
+        "has_storage",
         "is_monotone",
         "plain_checks",
         "pod",
@@ -73,11 +74,17 @@ class PendingPod:
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
         own = tuple(item.claim.key for item in resolved.claims if item.claim.metadata.controller is None)
-        self.group: Hashable = (pod_class, own)
+        self._group = (pod_class, own)
+        self.has_storage = pod.has_storage
         self._content: tuple[bytes, ...] | None = None
         self._classes = classes
         self._features = features
         self._claims: dict[SpecialClaim | None, PodClaims] = {}
+
+    @property
+    def group(self) -> Hashable:
+        """What it has in common with the pods that get the same answers. A shared volume ties it to the other users."""
+        return (self._group, self.pod_class.view.volumes.shared_claims(self.pod)) if self.has_storage else self._group
 
     @property
     def content(self) -> tuple[bytes, ...]:

@@ -26,9 +26,11 @@ from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin, PlannedHost
 from dra_scheduling.provisioning.node_allocatable_resources import OfNode, plus
 from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.pod_indexes import PlacedPod, PodIndexes
 from dra_scheduling.template_devices import Allotment, TemplateAllocator
+from dra_scheduling.volumes.volume_book import VolumeBook
 
 HOSTNAME = "kubernetes.io/hostname"
 
@@ -61,6 +63,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     allocator: TemplateAllocator
     classes: ClassIndex
     pools: PoolIndex
+    volumes: VolumeBook
     daemons: Daemons
     placed: PodIndexes
     of_node: OfNode | None = None
@@ -76,6 +79,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             allocator=allocator,
             classes=cluster.classes,
             pools=cluster.pools,
+            volumes=cluster.volumes,
             daemons=Daemons(cluster, allocator, budget, of_node),
             placed=cluster.placements.indexes,
             of_node=of_node,
@@ -145,8 +149,13 @@ class PlannedNode:
             context.journal.note(lambda: self.denied.discard(content))
             self.denied.add(content)
 
-    def add_pod(self, asked: PendingPod, need: ExtendedNeed, context: PlanContext) -> None:
-        """Let the pod take its room and its ports, whatever devices it has."""
+    def add_pod(
+        self, asked: PendingPod, need: ExtendedNeed, context: PlanContext, narrowed: Requirements | None = None
+    ) -> None:
+        """Let the pod take its room, ports and volumes, whatever devices it has. The host is about to be `narrowed`."""
+        if asked.has_storage:
+            volumes = HostVolumes(context.volumes, asked.pod, self.spec, narrowed or self.requirements, self.types)
+            context.volumes.set_use(asked.pod.key, volumes.use())
         self._note_state(context, asked.pod.metadata.uid)
         for name, amount in need.node.items():
             self.used[name] = self.used.get(name, 0) + amount
@@ -158,6 +167,7 @@ class PlannedNode:
         """Give back what a pod that was added took."""
         uid = asked.pod.metadata.uid
         self._note_state(context, uid)
+        context.volumes.set_use(asked.pod.key, None)
         for name, amount in self._amounts.pop(uid, {}).items():
             self.used[name] -= amount
         ports = list(self.ports)
@@ -168,7 +178,7 @@ class PlannedNode:
 
     def reserve(self, asked: PendingPod, placement: HostPlacement, context: PlanContext) -> None:
         """Let the pod have its placement; devices of types that are ruled out by it become free."""
-        self.add_pod(asked, placement.need, context)
+        self.add_pod(asked, placement.need, context, placement.requirements)
         self.types = placement.types
         self.requirements = placement.requirements
         self._add_of_node(placement.of_node)

@@ -39,7 +39,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
 class VolumeUse(msgspec.Struct, frozen=True):
     """A pod has its volumes on a node, and `bindings` for its unbound claims.
 
-    For a node that is only planned, `planned_labels` are those that it is certain to have.
+    For a node that is only planned, `planned_labels` are those that it is expected to have.
     """
 
     pod: Pod

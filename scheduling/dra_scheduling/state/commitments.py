@@ -110,6 +110,7 @@ class Commitments:
         """Let rules no longer count a pod that is about to go; its room and its devices stay taken."""
         key = self._key_of.get(uid)
         if key is not None:
+            self._use_volumes(key, None)
             self.indexes.settle(key, None)
 
     def node_changed(self, node: str) -> ClusterEvent:

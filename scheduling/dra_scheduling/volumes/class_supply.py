@@ -6,7 +6,7 @@ would be too long, and a change is logged for the nodes of its segment instead.
 """
 
 from bisect import bisect_left, insort
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume
@@ -58,7 +58,7 @@ class ClassSupply:
         self.segments: dict[Access, Segment] = {}
         self.epoch = 0
         """Counts the changes that were not logged. Verdicts that rely on the log hold for one epoch."""
-        self._by_anchor: dict[tuple[str, str], set[Segment]] = {}
+        self._by_anchor: dict[str, dict[str, set[Segment]]] = {}
         self._provisioning: dict[ObjectKey, tuple[int, Labels]] = {}
 
     @property
@@ -68,8 +68,12 @@ class ClassSupply:
 
     def segments_at(self, labels: Labels) -> list[Segment]:
         """Return the segments that a node with these labels can access."""
-        found = {one for pair in (*labels.items(), *UNANCHORED) for one in self._by_anchor.get(pair, ())}
+        found = {one for key, by_value in self._by_anchor.items() for one in by_value.get(labels.get(key, ""), ())}
         return [one for one in found if is_accessible(one.access, labels)]
+
+    def segments_by(self, keys: Iterable[str]) -> set[Segment]:
+        """Return the segments that a node with only these label keys may be able to access."""
+        return {one for key in (*keys, "") for segments in self._by_anchor.get(key, {}).values() for one in segments}
 
     def add_volume(self, volume: PersistentVolume) -> None:
         """Offer a volume that is not on offer yet."""
@@ -116,8 +120,8 @@ class ClassSupply:
         if segment is None:
             reserved = sum(size for size, labels in self._provisioning.values() if is_accessible(access, labels))
             segment = self.segments[access] = Segment(access, reserved)
-            for pair in anchors(access) or UNANCHORED:
-                self._by_anchor.setdefault(pair, set()).add(segment)
+            for key, value in anchors(access) or UNANCHORED:
+                self._by_anchor.setdefault(key, {}).setdefault(value, set()).add(segment)
         return segment
 
     def _changed(self, segment: Segment) -> None:
@@ -130,10 +134,10 @@ class ClassSupply:
                 self._changes.changed(name)
         if not segment.volumes and not segment.capacities:
             del self.segments[segment.access]
-            for pair in anchors(segment.access) or UNANCHORED:
-                self._by_anchor[pair].remove(segment)
-                if not self._by_anchor[pair]:
-                    del self._by_anchor[pair]
+            for key, value in anchors(segment.access) or UNANCHORED:
+                self._by_anchor[key][value].remove(segment)
+                if not self._by_anchor[key][value]:
+                    del self._by_anchor[key][value]
 
 
 def _capacity_access(capacity: CSIStorageCapacity) -> Access:

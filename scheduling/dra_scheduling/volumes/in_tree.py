@@ -37,8 +37,10 @@ CINDER = MigratedPlugin("kubernetes.io/cinder", "cinder.csi.openstack.org", "top
 AZURE_DISK = MigratedPlugin("kubernetes.io/azure-disk", "disk.csi.azure.com")
 PORTWORX = MigratedPlugin("kubernetes.io/portworx-volume", "pxd.portworx.com")
 PLUGINS = {one.name: one for one in (EBS, GCE_PD, CINDER, AZURE_DISK, PORTWORX)}
-DRIVER_ZONE_KEYS = frozenset({EBS.zone_key, GCE_PD.zone_key, CINDER.zone_key, "topology.disk.csi.azure.com/zone"})
-"""Labels that CSI drivers give to a node, with the value of its zone."""
+DRIVER_ZONE_KEYS = {one.driver: one.zone_key for one in (EBS, GCE_PD, CINDER)} | {
+    AZURE_DISK.driver: "topology.disk.csi.azure.com/zone"
+}
+"""By CSI driver, the label that it gives to a node with the value of the node's zone."""
 
 
 class Attachable(NamedTuple):

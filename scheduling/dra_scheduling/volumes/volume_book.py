@@ -98,6 +98,11 @@ class VolumeBook:
         """Yield the placed pods that use the claim, in no particular order."""
         return (self._uses[pod] for pod in self._pods_by_claim.get(claim, ()))
 
+    def shared_claims(self, pod: Pod) -> tuple[ObjectKey, ...]:
+        """Return the claims of the pod that another placed pod uses."""
+        keys = (entry.key for entry in volume_claims(pod))
+        return tuple(key for key in keys if any(other != pod.key for other in self._pods_by_claim.get(key, ())))
+
     def reserved_for(self, claim: PersistentVolumeClaim) -> list[PersistentVolume]:
         """Return the volumes whose `claimRef` names the claim, by name."""
         named = (self.volumes[name] for name in sorted(self._volumes_by_claim.get(claim.key, ())))

@@ -14,7 +14,7 @@ from dra_scheduling.fit.rules import resource_refusals
 from dra_scheduling.instancetypes import InstanceTypeFault, expand
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.evaluate_host import evaluate_host
+from dra_scheduling.provisioning.evaluate_host import evaluate_host, volume_variants
 from dra_scheduling.provisioning.evaluate_new_host import detours
 from dra_scheduling.provisioning.host_refusals import values_text
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
@@ -210,7 +210,12 @@ class Surveyor:
         )
         node, variant = PlannedNode(spec, known, bit, {}), self._nearest_variant(known)
         host, point = _OneType(node, asked, context), len(context.journal)
-        found = [*of_pool, *host.label_refusals(variant)]
+        found = list(of_pool)
+        if isinstance(with_volumes := volume_variants(node, asked, variant, context), Refusal):
+            found.append(with_volumes)
+        else:
+            variant = with_volumes[0]
+        found += host.label_refusals(variant)
         node.requirements = host.requirements
         if isinstance(closed := in_open_domains(node, asked, variant), Refusal):
             found.append(closed)

@@ -26,6 +26,7 @@ from dra_scheduling.model.pods import (
     Pod,
 )
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.nodeclaims.launching import chosen
@@ -37,7 +38,7 @@ from dra_simulator.templates import ClaimMaker
 PROVIDER = "simulated://"
 PHASES = (LAUNCHED, REGISTERED, INITIALIZED, READY)
 
-Arrival = NodeClaim | Node | ResourceSlice | ResourceClaim | Pod
+Arrival = NodeClaim | Node | CSINode | ResourceSlice | ResourceClaim | Pod
 
 
 class Catalogue:
@@ -159,10 +160,13 @@ class Provider:
                 bound = replace(pod, spec=replace(spec, node_name=node.name))
                 yield with_uid(_daemon_pod(daemon, bound, node))
 
-    def _published(self, expanded: Expanded | None, node: Node) -> Iterator[ResourceSlice]:
-        """Yield the slices of the drivers that have not published a complete pool of the node so far."""
+    def _published(self, expanded: Expanded | None, node: Node) -> Iterator[CSINode | ResourceSlice]:
+        """Yield the node's CSINode and the slices of its drivers, unless they have been published completely."""
         if expanded is None:
             return
+        csi_node = expanded.csi_node(node.name, node_uid=node.metadata.uid)
+        if csi_node is not None and node.name not in self._cluster.volumes.on_nodes.drivers:
+            yield with_uid(csi_node)
         known = self._slices
         late = {driver for driver in expanded.drivers if shut_by((driver,), node.name, known) is not None}
         seen = [one for driver in late for pool in known.pools(node.name, driver) for one in pool]

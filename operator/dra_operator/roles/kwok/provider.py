@@ -112,6 +112,8 @@ class FakeProvider:
         is_ready = not behaviour.ready_delay and "ready" not in behaviour.never
         expanded = self._catalogue.launched(claim)
         declared = () if expanded is None else expanded.declared_features
+        # Like kubelet, it reports ready only once its CSINode exists, and that needs the uid of the node.
+        is_ready &= expanded is None or not expanded.volume_attach_limits
         if await self._writer.create_node(claim, declared, is_ready=is_ready):
             return 0.0
         self._tell(claim, NAME_TAKEN, f"another node has the name {claim.name}")
@@ -125,9 +127,13 @@ class FakeProvider:
         if wanted == is_ready:
             return 0.0
         left = self._pauses.left((claim.metadata.uid, "ready"), behaviour.ready_delay) if wanted else 0.0
-        if not left:
-            await self._writer.show_ready(node, is_ready=wanted)
-        return left
+        if left:
+            return left
+        expanded = self._catalogue.launched(claim) if wanted else None
+        if expanded is not None and (csi_node := expanded.csi_node(node.name, node_uid=node.metadata.uid)):
+            await self._writer.create_csi_node(csi_node)
+        await self._writer.show_ready(node, is_ready=wanted)
+        return 0.0
 
     async def _remove(self, claim: NodeClaim) -> float:
         if FINALIZER not in claim.metadata.finalizers:

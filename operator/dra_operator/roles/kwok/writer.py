@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
-from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS, SLICES
+from dra_operator.api_resources import CSI_NODES, NODE_CLAIMS, NODES, PODS, SLICES
 from dra_operator.pacing import micro_timestamp
 from dra_operator.roles.kwok.instances import FINALIZER
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
@@ -13,6 +13,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.storage import CSINode
 from dra_scheduling.wire import KubernetesObject, write
 
 LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
@@ -60,6 +61,13 @@ class KwokWriter:
                 raise error from None
             return _is_machine_of(there, claim)
         return True
+
+    async def create_csi_node(self, csi_node: CSINode) -> None:
+        """Register the CSI drivers of a node. The garbage collector deletes the object with the node."""
+        try:
+            await self._api.request("POST", CSI_NODES.path, write(csi_node))
+        except ConflictError:
+            return
 
     async def uid_of_node(self, claim: NodeClaim) -> str | None:
         """Return the UID of the node that is the NodeClaim's machine, None where the server has none."""
