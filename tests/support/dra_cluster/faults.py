@@ -3,7 +3,7 @@
 import asyncio
 import re
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -147,6 +147,17 @@ def reset_after_applying() -> Action:
         return exchange.reset()
 
     return act
+
+
+FAULTS: Mapping[str, Action] = {
+    "409": answer(409),
+    "429": answer(429, retry_after=1),
+    "500": answer(500),
+    "500 after applying": answer_after_applying(500),
+    "reset": reset(),
+    "reset after applying": reset_after_applying(),
+}
+"""Transient faults, each of which any write must survive."""
 
 
 class Hold:

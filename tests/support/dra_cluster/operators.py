@@ -175,13 +175,13 @@ class RunningOperator:
 
     def _has_seen(self, one: Json) -> bool:
         watched = {
-            kind.name
+            kind.name: kind.plural
             for kind in REGISTRY
             if kind.roles & set(self._settings.get("DRA_ROLES", DEFAULT_ROLES).split(","))
         }
         if one["kind"] not in watched:
             return True
-        resource = f"{one['kind'].lower()}{'es' if one['kind'].endswith('s') else 's'}"
+        resource = watched[one["kind"]]
         return self.metric(f'dra_scheduler_watch_version{{resource="{resource}"}}') >= int(
             one["metadata"]["resourceVersion"]
         )
