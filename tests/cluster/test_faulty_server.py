@@ -1,4 +1,3 @@
-
 import pytest
 
 from dra_builders.manifests import from_claim

@@ -6,19 +6,22 @@ from collections.abc import Iterator, Mapping
 from dra_builders.manifests import HOSTNAME, consumer
 from dra_cases import Case, Decisions, differences
 from dra_cases.decisions import Pending
+from dra_cluster.case_storage import prebind, provisioning, synced, unbound_volumes
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import named_special_claim
-from dra_cluster.world import World
+from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
-ORDER = ("Namespace", "PriorityClass", "DeviceClass", "Node", "ResourceSlice", "ResourceClaimTemplate", "ResourceClaim")
+ORDER = ("PriorityClass", *(kind.name for kind in REGISTRY))
+CONTROLLERS = ("ReplicaSet", "StatefulSet")
 # Kinds that no operator watches.
 UNSEEN = ("PriorityClass",)
 HOME = "default"
@@ -29,6 +32,7 @@ class Play:
 
     def __init__(self, world: World, case: Case) -> None:
         self._world = world
+        self._uids: dict[tuple[str, str], str] = {}
         self._expectation = case.expectation
         bodies: list[Json] = [dict(body) for body in case.objects]
         self._things = [body for body in bodies if body["kind"] != "Pod"]
@@ -42,6 +46,8 @@ class Play:
         """Creates everything but the pods, and waits until the operators know it."""
         things = sorted(self._things, key=lambda one: ORDER.index(str(one["kind"])))
         made = [self._create(body) for body in things]
+        made = [synced(self._world, one) for one in made]
+        self._uids = {(one["kind"], one["metadata"]["name"]): one["metadata"]["uid"] for one in made}
         for operator in operators:
             operator.wait_seen(*(one for one in made if one["kind"] not in UNSEEN))
 
@@ -50,12 +56,13 @@ class Play:
 
         One comes after the other, each decided before the next: in the order of one cycle over all of them.
         """
-        for body in self._pods:
-            self._create(body)
-            wrong = self._settled(body["metadata"]["name"])
-            if wrong:
-                return wrong
-        return self._complaints()
+        with provisioning(self._world, self._things):
+            for body in self._pods:
+                self._create(body)
+                wrong = self._settled(body["metadata"]["name"])
+                if wrong:
+                    return wrong
+            return self._complaints()
 
     def pods_end(self) -> None:
         """Removes the pods, the last first so that none gets what another leaves; then no claim has devices."""
@@ -132,6 +139,12 @@ class Play:
             body["metadata"].setdefault("labels", {}).setdefault(HOSTNAME, body["metadata"]["name"])
         elif body["kind"] == "Pod":
             _admit(world, body["spec"])
+            for owner in body["metadata"].get("ownerReferences", ()):
+                owner["uid"] = self._uids.get((owner["kind"], owner["name"]), owner.get("uid"))
+        elif body["kind"] in {"PersistentVolume", "PersistentVolumeClaim"}:
+            prebind(body, world.namespace)
+        elif body["kind"] in CONTROLLERS:
+            return _create_idle(world, body)
         made = wait_until(lambda: _admitted(world, body), "the server to know what the object names")
         if body["kind"] == "Pod" and "status" in body:
             world.patch_status(PODS, body["metadata"]["name"], body["status"])
@@ -148,6 +161,8 @@ def not_carried_out(world: World, name: str) -> Iterator[str]:
         return
     if world.node_of(name) != decision["selectedNode"]:
         yield f"{name} is not bound to {decision['selectedNode']}: {world.request(name).get('status')}"
+    else:
+        yield from unbound_volumes(world, decision)
     for entry in decision.get("resourceClaimAllocations") or ():
         yield from _other(
             f"{name}/{entry['name']}", _untimed(entry["allocation"]), _allocation(world.claim_of(name, entry["name"]))
@@ -189,6 +204,14 @@ def _priority(pod: Json, classes: Mapping[str, int]) -> tuple[int, str]:
     """The place of a pod in one cycle over all pods."""
     spec = pod["spec"]
     return -int(spec.get("priority") or classes.get(spec.get("priorityClassName", ""), 0)), pod["metadata"]["name"]
+
+
+def _create_idle(world: World, workload: Json) -> Json:
+    """Creates a workload that neither adds nor removes pods: its controller leaves one alone that is being deleted."""
+    workload["spec"]["replicas"] = 0
+    workload["metadata"]["finalizers"] = ["example.com/kept"]
+    world.create(workload)
+    return world.api.delete(REMOVED_FIRST[workload["kind"]], workload["metadata"]["name"], namespace=world.namespace)
 
 
 def _admitted(world: World, body: Json) -> Json | None:
