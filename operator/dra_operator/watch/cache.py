@@ -89,9 +89,8 @@ def version(value: KubernetesObject) -> int:
 
 def _is_same(before: KubernetesObject, after: KubernetesObject) -> bool:
     # The metadata last: it always differs, so it has to be copied to be compared.
-    if getattr(before, "spec", None) != getattr(after, "spec", None):
-        return False
-    if getattr(before, "status", None) != getattr(after, "status", None):
-        return False
+    for field in before.__struct_fields__:
+        if field != "metadata" and getattr(before, field) != getattr(after, field):
+            return False
     metadata = msgspec.structs.replace(after.metadata, resource_version=before.metadata.resource_version)
     return metadata == before.metadata

@@ -1,10 +1,12 @@
 import msgspec
 
+from dra_builders.storage_manifests import storage_capacity
 from dra_builders.values import node, pod
 from dra_operating.objects import at
 from dra_operator.watch.cache import Cache, Novelty
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.wire import read
 
 KEY = ObjectKey("default", "p")
 
@@ -75,3 +77,10 @@ def test_two_objects_that_differ_in_status_only_are_different() -> None:
     running = msgspec.structs.replace(pod("p"), status=msgspec.structs.replace(pod("p").status, phase="Running"))
 
     assert cache.put(at(running, 2)) is Novelty.NEWS
+
+
+def test_a_change_outside_spec_and_status_is_news() -> None:
+    cache = Cache()
+    versions = [read(storage_capacity("zone-a", "fast", {}, size)) for size in ("1Gi", "1Gi", "2Gi")]
+
+    assert [cache.put(one) for one in versions] == [Novelty.NEWS, Novelty.VERSION, Novelty.NEWS]
