@@ -203,6 +203,10 @@ class View(Protocol):
         """Whether the node is known and the selector of an allocation takes it in (`matchFields` included)."""
         ...
 
+    def can_access(self, volume: PersistentVolume, node: Node) -> bool:
+        """Whether the node meets the node affinity of the volume."""
+        ...
+
     def presence(self, device: DeviceID, node: str) -> Presence:
         """Return whether the device is published and reachable from the node."""
         ...

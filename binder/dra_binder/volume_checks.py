@@ -94,8 +94,8 @@ def _unusable_volume(found: ObservedVolume, plan: Plan, view: View) -> GiveUp | 
     if volume is None:
         name = claim.spec.volume_name or planned.volume_name
         return GiveUp(f'persistentvolume "{name}" not found') if planned.volume_name else None
-    required = volume.spec.node_affinity.required
-    if required is not None and not view.matches(required, plan.node):
+    node = view.node(plan.node)
+    if node is None or not view.can_access(volume, node):
         return GiveUp(f'pv "{volume.name}" node affinity doesn\'t match node "{plan.node}"')
     return None
 

@@ -29,6 +29,19 @@
         spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: zone, operator: In, values: [b]}]}]}}}
   fails: pv "local" node affinity doesn't match node "n1"
   writes: []
+- name: a migrated in-tree volume is accessible by the zone label of its CSI driver
+  before:
+    - n1: {metadata: {labels: {topology.gke.io/zone: b}}}
+    - local:
+        spec:
+          csi: null
+          gcePersistentDisk: {pdName: old}
+          nodeAffinity:
+            required:
+              nodeSelectorTerms: [{matchExpressions: [{key: failure-domain.beta.kubernetes.io/zone, operator: In, values: [b]}]}]
+    - bind cache
+  whileWaiting: [provision, bind data]
+  writes: [data]
 - name: an entry for a claim that the pod does not use
   before: [{request: {spec: {volumeBindings: [{claimName: foreign}]}}}]
   fails: "malformed: the pod does not use PersistentVolumeClaim 'foreign'"

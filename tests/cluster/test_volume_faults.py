@@ -31,6 +31,8 @@ UNDO = {
     "deselect node": Match(method="PATCH", path="/persistentvolumeclaims/data", body='selected-node":null'),
 }
 KILLS = {"killed before": Hold.before, "killed after": Hold.after}
+# The other faults take the same paths in the binder; `tests/binder/test_volumes.py` has them all.
+DISTURBANCES = ("409", "500", "reset after applying", *KILLS)
 
 
 @contextmanager
@@ -72,7 +74,7 @@ def create_pod(world: World) -> None:
     world.pod(POD, from_claim("gpu", "gpu"), volumes=mounts("cache", "data"))
 
 
-@pytest.mark.parametrize("fault", [*FAULTS, *KILLS])
+@pytest.mark.parametrize("fault", DISTURBANCES)
 @pytest.mark.parametrize("write", BIND)
 @pytest.mark.usefixtures("node")
 def test_the_first_decision_is_carried_out(
@@ -90,7 +92,7 @@ def test_the_first_decision_is_carried_out(
     assert consumers(world.claim("gpu")) == [POD]
 
 
-@pytest.mark.parametrize("fault", [*FAULTS, *KILLS])
+@pytest.mark.parametrize("fault", DISTURBANCES)
 @pytest.mark.parametrize("write", UNDO)
 @pytest.mark.usefixtures("node")
 def test_nothing_is_left_of_a_pod_that_is_deleted_while_it_waits(

@@ -17,6 +17,8 @@ from dra_scheduling.volumes.volume_topology import (
     REGION,
     ZONE,
     Access,
+    Labels,
+    is_accessible,
     one_of,
     volume_access,
     zone_labels,
@@ -92,6 +94,14 @@ def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
         NodeSelectorTerm((*(replace(one, key=names.get(one.key, one.key)) for one in term.match_expressions), *added))
         for term in access or (NodeSelectorTerm(),)
     )
+
+
+def may_access(volume: PersistentVolume, labels: Labels) -> bool:
+    """Return whether a node can access the volume with or without CSI migration, for callers that know no CSINodes."""
+    if is_accessible(volume_access(volume), labels):
+        return True
+    in_tree = in_tree_attachable(volume.spec)
+    return in_tree is not None and is_accessible(migrated_access(volume, PLUGINS[in_tree.plugin]), labels)
 
 
 def inline_disks(volume: Volume) -> Iterator[InlineDisk]:

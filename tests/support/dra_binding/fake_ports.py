@@ -25,6 +25,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
+from dra_scheduling.volumes.in_tree import may_access
 
 
 class InMemoryClaims:
@@ -241,6 +242,9 @@ class InMemoryView:
     def matches(self, selector: NodeSelector, node: str) -> bool:
         known = self.node(node)
         return known is not None and matches(selector, node, known.metadata.labels)
+
+    def can_access(self, volume: PersistentVolume, node: Node) -> bool:
+        return may_access(volume, node.metadata.labels)
 
     def presence(self, device: DeviceID, node: str) -> Presence:
         return self.presences.get(device, Presence.REACHABLE)

@@ -22,6 +22,7 @@ from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.volumes.in_tree import may_access
 from dra_scheduling.wire import KubernetesObject
 
 SEPARATOR = " of counter set "
@@ -216,6 +217,10 @@ class ClusterView:
         """Whether the node is known and the selector of an allocation takes it in."""
         known = self.node(node)
         return known is not None and matches(selector, known.name, known.metadata.labels)
+
+    def can_access(self, volume: PersistentVolume, node: Node) -> bool:
+        """Whether the node meets the node affinity of the volume."""
+        return may_access(volume, node.metadata.labels)
 
     def presence(self, device: DeviceID, node: str) -> Presence:
         """Return whether the device is published and reachable from the node."""
