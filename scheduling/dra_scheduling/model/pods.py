@@ -5,6 +5,7 @@ from msgspec import field
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
+from dra_scheduling.model.pod_topology import PodAffinity, TopologySpreadConstraint
 from dra_scheduling.model.volume_sources import Volume
 from kube_cel.quantity import Quantity
 
@@ -70,25 +71,12 @@ class NodeAffinity(Value, frozen=True):
     preferred_during_scheduling_ignored_during_execution: tuple[PreferredSchedulingTerm, ...] = ()
 
 
-class PodAffinity(Value, frozen=True):
-    """Rules between pods; only their presence is read."""
-
-    required_during_scheduling_ignored_during_execution: tuple[object, ...] = ()
-
-
 class Affinity(Value, frozen=True):
     """A pod's affinities."""
 
     node_affinity: NodeAffinity = NodeAffinity()
     pod_affinity: PodAffinity = PodAffinity()
     pod_anti_affinity: PodAffinity = PodAffinity()
-
-
-class TopologySpreadConstraint(Value, frozen=True):
-    """A spread rule; only hard ones (`DoNotSchedule`) bind the scheduler."""
-
-    topology_key: str = ""
-    when_unsatisfiable: str = "DoNotSchedule"
 
 
 class PodResourceClaim(Value, frozen=True):
