@@ -16,6 +16,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import SelectingObject
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -188,7 +189,7 @@ class _Reader:
                 for fault in (*unknown_fields_of(raw), *fields_that_do_not_exist(raw)):
                     self.unknown.append(UnknownField(subject_of(value), *fault))
                 # Of the kinds that are read, the only one whose pods a controller creates.
-                workload = workload_of(manifest.raw) if isinstance(value, DaemonSet) else None
+                workload = workload_of(manifest.raw) if isinstance(value, DaemonSet | SelectingObject) else None
                 if workload is not None:
                     self.workloads.append(workload)
 

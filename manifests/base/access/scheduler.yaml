@@ -15,7 +15,7 @@ metadata:
 rules:
   # What it keeps in memory. A rule about a kind that the cluster does not serve does no harm.
   - apiGroups: [""]
-    resources: [nodes, namespaces, pods]
+    resources: [nodes, namespaces, pods, services, replicationcontrollers]
     verbs: [get, list, watch]
   - apiGroups: [resource.k8s.io]
     resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates, devicetaintrules]
@@ -36,7 +36,7 @@ rules:
     resources: [instancetypes]
     verbs: [get, list, watch]
   - apiGroups: [apps]
-    resources: [daemonsets]
+    resources: [daemonsets, replicasets, statefulsets]
     verbs: [get, list, watch]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]

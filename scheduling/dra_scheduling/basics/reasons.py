@@ -30,7 +30,7 @@ class ClusterEvent(IntFlag):
     SUPPLY = auto()
     """A NodePool, InstanceType, DaemonSet or NodeClaim came, changed or went: another node could be made."""
     DOMAINS = auto()
-    """A placed pod came, changed or went, and by that a group of nodes opened to pods that were kept out of it."""
+    """A placed pod, a node, a namespace or a selector changed in a way that may open a topology domain."""
     VOLUMES = auto()
     """A storage object other than a claim changed, or a volume, capacity or attachment became free."""
 

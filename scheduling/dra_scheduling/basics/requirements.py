@@ -14,6 +14,8 @@ from dra_scheduling.model.nodeclaims import LabelRequirement
 from kube_cel.functions_kube import has_shape
 
 NODE_NAME_FIELD = "metadata.name"
+HOSTNAME_LABEL = "kubernetes.io/hostname"
+ZONE_LABEL = "topology.kubernetes.io/zone"
 WELL_KNOWN_LABELS = frozenset(
     {
         "karpenter.sh/capacity-type",

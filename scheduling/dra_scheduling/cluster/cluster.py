@@ -4,7 +4,7 @@ Nothing here is read from or written to anywhere: watch events, files and tests 
 what is decided but not yet visible is counted through `assume`.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import Any
 
@@ -17,8 +17,8 @@ from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_class import PodClassCache
-from dra_scheduling.fit.rule import Rule
-from dra_scheduling.fit.rules import RULES, IndexedCluster, Rulebook
+from dra_scheduling.fit.rule import Rule, RuleView
+from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.model.bindrequests import BindRequest
@@ -31,22 +31,23 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
+from dra_scheduling.model.workloads import SelectingObject
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
-from dra_scheduling.state.domains import NodeLabels
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 
 DEFAULT_SCHEDULER_NAME = "dra-scheduler"
 DEFAULT_SCHEDULER_NAMES = frozenset({DEFAULT_SCHEDULER_NAME})
-NO_LABELS: Mapping[str, str] = {}
-Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass
+Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass | SelectingObject
 
 
 class Cluster:
@@ -56,14 +57,16 @@ class Cluster:
     `cooldown` are given out where no other ones would do.
     """
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - independent settings, each with a default
         self,
         scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
         features: Features = DEFAULT_FEATURES,
         node_class_groups: frozenset[str] | None = None,
         cooldown: Cooldown | None = None,
+        *,
         rules: tuple[Rule[Any], ...] = RULES,
         profile: Profile = PACK,
+        topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS,
     ) -> None:
         self.scheduler_names = scheduler_names
         self.journal = Journal()
@@ -77,10 +80,9 @@ class Cluster:
         self.namespaces: dict[str, Namespace] = {}
         self.claims = ClaimBook(self.ledger, self.pools, self.changes)
         self.volumes = VolumeBook(self.changes)
-        self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use)
-        self._labels = NodeLabels(self.nodes)
-        view = IndexedCluster(rules, self.placements.indexes, self._labels, self.changes, self.volumes)
-        self._rulebook = Rulebook(rules, view, profile)
+        self.topology = ClusterTopology(self.journal, topology_args)
+        self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
+        self._rulebook = Rulebook(rules, RuleView(self.topology, self.volumes), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.inventory = Inventory(features, node_class_groups)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
@@ -123,6 +125,8 @@ class Cluster:
             return removal(key)
         if issubclass(kind, StorageObject):
             return self.volumes.set_object(kind, key, None)
+        if issubclass(kind, SelectingObject):
+            return self.topology.observe_selector(kind, key, None)
         if kind is PodDisruptionBudget:
             self.budgets.pop(key, None)
         return self.inventory.remove(kind, key)
@@ -155,7 +159,7 @@ class Cluster:
             self.journal,
             self.changes,
             self.nodes,
-            self._labels,
+            self.topology,
             self.pools,
             self.ledger,
             self.classes,
@@ -206,7 +210,6 @@ class Cluster:
                 self._leave_machine(state.node)
             if node.spec.provider_id:
                 self._by_machine.setdefault(node.spec.provider_id, set()).add(node.name)
-        before = state.node.metadata.labels if state is not None else NO_LABELS
         if state is None:
             self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
         elif not state.is_changed_by(node):
@@ -218,7 +221,7 @@ class Cluster:
         self.pools.forget_node(node.name)
         self.changes.changed(node.name)
         change = ClusterEvent.NODE | self.volumes.set_node(node.name, node.metadata.labels)
-        return change | self._relabelled(node.name, before, node.metadata.labels)
+        return change | self.topology.observe_node(node.name, node)
 
     def _remove_node(self, key: ObjectKey) -> ClusterEvent:
         state = self.nodes.pop(key.name, None)
@@ -228,15 +231,8 @@ class Cluster:
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
             change = self.volumes.set_node(key.name, None)
-            return change | self._relabelled(key.name, state.node.metadata.labels, NO_LABELS)
+            return change | self.topology.observe_node(key.name, None)
         return ClusterEvent.NOTHING
-
-    def _relabelled(self, name: str, before: Mapping[str, str], now: Mapping[str, str]) -> ClusterEvent:
-        """Let rules that look across nodes know; return what kind of pending pods this could help."""
-        if before == now:
-            return ClusterEvent.NOTHING
-        self._labels.changed(name, before, now)
-        return self.placements.node_changed(name)
 
     def _leave_machine(self, node: Node) -> None:
         names = self._by_machine.get(node.spec.provider_id, set())
@@ -248,11 +244,12 @@ class Cluster:
         before = self.namespaces.get(namespace.metadata.name)
         self.namespaces[namespace.metadata.name] = namespace
         had = before is not None and before.allows_admin_access
-        return ClusterEvent.NOTHING if had == namespace.allows_admin_access else ClusterEvent.CLAIMS
+        change = self.topology.observe_namespace(namespace.metadata.name, namespace.metadata.labels)
+        return change if had == namespace.allows_admin_access else change | ClusterEvent.CLAIMS
 
     def _remove_namespace(self, key: ObjectKey) -> ClusterEvent:
         self.namespaces.pop(key.name, None)
-        return ClusterEvent.NOTHING
+        return self.topology.observe_namespace(key.name, {})
 
     def _apply_offer(self, value: Offer) -> ClusterEvent:
         match value:
@@ -271,6 +268,8 @@ class Cluster:
                 revision = self.classes.revision
                 self.classes.apply(value)
                 return self._classes_changed(revision)
+            case _:
+                return self.topology.observe_selector(type(value), key_of(value), value)
 
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
         return self.placements.remove_pod(key) | self.inventory.remove_pod(key)

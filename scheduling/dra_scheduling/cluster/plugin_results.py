@@ -1,6 +1,7 @@
 """What each plugin says of each node for one pod: all refusals and all scores, computed anew for explanations."""
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Collection, Mapping
 
 import msgspec
 
@@ -10,8 +11,9 @@ from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking import Fit
-from dra_scheduling.fit.rules import resource_refusals
-from dra_scheduling.fit.score_profiles import Score, Tiers, Weights
+from dra_scheduling.fit.rules import first_refusal, resource_refusals
+from dra_scheduling.fit.score_profiles import DomainPoints, Score, Tiers, Weights
+from dra_scheduling.topology.domains import DomainScore
 
 
 class NodeScores(msgspec.Struct, frozen=True):
@@ -40,23 +42,38 @@ def plugin_refusals(cluster: Cluster, pod_class: PodClass, node: str) -> dict[st
 def node_scores(cluster: Cluster, pod_class: PodClass) -> dict[str, NodeScores]:
     """Return the scores of all feasible nodes by the cluster's profile, the best node first."""
     evaluate = Evaluator(pod_class, cluster.nodes, _devices(cluster)).evaluate
-    raw = {node: verdict.score for node in sorted(cluster.nodes) if isinstance(verdict := evaluate(node), Fit)}
+    passing = (node for node in sorted(cluster.nodes) if first_refusal(pod_class.checks, cluster.nodes[node]) is None)
+    raw = {node: verdict.score for node in passing if isinstance(verdict := evaluate(node), Fit)}
     profile = pod_class.profile
     if isinstance(profile, Weights):
-        return _weighted(profile, raw)
-    names = profile.terms if isinstance(profile, Tiers) else ()
+        return _weighted(profile, raw, pod_class.domain_scores)
+    names = tuple(profile.terms) if isinstance(profile, Tiers) else ()
+    if isinstance(profile, Tiers) and pod_class.domain_scores:
+        names = profile.with_tiers(names, "AffinityAndSpread", "DefaultSpread")
+        points = _points(raw, pod_class.domain_scores)
+        raw = {node: profile.with_points(score, points[node]) for node, score in raw.items()}
     return {node: NodeScores(dict(zip(names, raw[node], strict=True))) for node in sorted(raw, key=raw.__getitem__)}
 
 
-def _weighted(profile: Weights, raw: Mapping[str, Score]) -> dict[str, NodeScores]:
+def _points(nodes: Collection[str], scores: Mapping[str, DomainScore]) -> dict[str, DomainPoints]:
+    own, default = Counter[str](), Counter[str]()
+    for score in scores.values():
+        for node, value in score.of_nodes(nodes).items():
+            (default if score.is_default else own)[node] += value * score.weight
+    return {node: (own[node], default[node]) for node in nodes}
+
+
+def _weighted(profile: Weights, raw: Mapping[str, Score], scores: Mapping[str, DomainScore]) -> dict[str, NodeScores]:
     highest = [max(column) for column in zip(*raw.values(), strict=True)]
+    of_domains, points = {name: score.of_nodes(raw) for name, score in scores.items()}, _points(raw, scores)
     found = {}
     for node, score in raw.items():
         by_plugin = {
             term.plugin: count if term.normalization is None else term.normalization.of(count, most)
             for term, count, most in zip(profile.terms, score, highest, strict=True)
         }
-        found[node] = NodeScores(by_plugin, sum(by_plugin[term.plugin] * term.weight for term in profile.terms))
+        total = sum(by_plugin[term.plugin] * term.weight for term in profile.terms) + sum(points[node])
+        found[node] = NodeScores(by_plugin | {name: values[node] for name, values in of_domains.items()}, total)
     return dict(sorted(found.items(), key=lambda item: -(item[1].total or 0)))
 
 

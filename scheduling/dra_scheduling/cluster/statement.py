@@ -34,8 +34,8 @@ from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments, PlannedPlacement
-from dra_scheduling.state.domains import NodeLabels
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.topology.cluster_topology import ClusterTopology
 
 EVICTED_AT = "9999-12-31T23:59:59Z"
 """The deletion timestamp of a pod that a statement evicts: no deadline of its has passed."""
@@ -57,7 +57,7 @@ class StatementParts(NamedTuple):
     journal: Journal
     changes: ChangeLog
     nodes: dict[str, NodeState]
-    labels: NodeLabels
+    topology: ClusterTopology
     pools: PoolIndex
     ledger: Ledger
     classes: ClassIndex
@@ -156,8 +156,7 @@ class Statement:
             raise ValueError(f"Node {node} is not in the cluster, or is closed already")
         self._journal.note(lambda: self._reopen(state))
         self._changes.changed(node)
-        self._parts.labels.changed(node, state.node.metadata.labels, {})
-        self._placements.node_changed(node)
+        self._parts.topology.set_node(node, None)
 
     def evaluate(
         self, pod_class: PodClass, budget: SearchBudget = WHOLE_BUDGET, within: Collection[str] | None = None
@@ -312,8 +311,6 @@ class Statement:
         # While it was closed nobody kept what its pods take, and that is as it was by now.
         state.charges = self._placements.charges_on(state.node.name)
         self._parts.nodes[state.node.name] = state
-        self._parts.labels.changed(state.node.name, {}, state.node.metadata.labels)
-        self._placements.indexes.nodes_changed()
 
     def _note(self, notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
         """Keep a note of the statement's own, or drop it; the journal keeps the one before."""

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, allocate
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
@@ -40,7 +39,6 @@ from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import Step
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
-from dra_scheduling.fit.score_profiles import PROFILES
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
@@ -73,14 +71,7 @@ class Scheduler:
         self._reporter = reporter
         self._is_leading = known.is_leading
         self._cooldown = CooldownTimers(settings.cooldown_seconds)
-        self.cluster = Cluster(
-            settings.scheduler_names,
-            settings.features,
-            settings.node_class_groups,
-            self._cooldown,
-            rules=rules,
-            profile=PROFILES[settings.profile],
-        )
+        self.cluster = settings.new_cluster(self._cooldown, rules)
         there = tuple(objects)
         for value in there:
             self.cluster.apply(value)
@@ -105,7 +96,7 @@ class Scheduler:
         self._refused: dict[str, Unschedulable] = {}
         self._has_looked = False
         self._is_promise_ended = False
-        self._openings = self.cluster.changes.openings
+        self._openings = self.cluster.topology.openings
 
     def observe(self, event: Event, now: float) -> None:
         """Take in what has happened; while a plan is being made, which is for one state of the cluster, it waits."""
@@ -270,7 +261,7 @@ class Scheduler:
         if self._is_promise_ended and self._plan is None:
             self._is_promise_ended = False
             self._retry(RELEASED, now)
-        openings = self.cluster.changes.openings
+        openings = self.cluster.topology.openings
         if openings != self._openings and self._plan is None:
             self._openings = openings
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)

@@ -1,18 +1,23 @@
 """What a scheduling loop is made from: its settings, and what an earlier one remembered."""
 
+from typing import Any
+
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision import ProvisionState
-from dra_scheduling.devices.ledger import Charge
-from dra_scheduling.fit.score_profiles import PACK
+from dra_scheduling.devices.ledger import Charge, Cooldown
+from dra_scheduling.fit.rule import Rule
+from dra_scheduling.fit.rules import RULES
+from dra_scheduling.fit.score_profiles import PACK, PROFILES
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.state.assignments import Assignment, Promise
 
@@ -34,8 +39,21 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     republish_seconds: float = 0.0
     cycle_pods: int = CYCLE_PODS
     profile: str = PACK.name
+    topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
+
+    def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
+        """Return an empty cluster with these settings."""
+        return Cluster(
+            self.scheduler_names,
+            self.features,
+            self.node_class_groups,
+            cooldown,
+            rules=rules,
+            profile=PROFILES[self.profile],
+            topology_args=self.topology_args,
+        )
 
 
 class SchedulerState(Value, frozen=True, kw_only=True):

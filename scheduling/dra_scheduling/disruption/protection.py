@@ -2,13 +2,13 @@
 
 from collections.abc import Iterable, Mapping
 
-from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.evictions import LabelSelector, PodDisruptionBudget
+from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.topology.pod_selectors import holds, requirements_of
 
 
 def is_protected(metadata: ObjectMeta) -> bool:
@@ -48,10 +48,4 @@ def _asks_to_stay(pod: Pod, now: float) -> bool:
 
 def _covers(budget: PodDisruptionBudget, pod: Pod) -> bool:
     selector = budget.spec.selector
-    return selector is not None and _selects(selector, pod.metadata.labels)
-
-
-def _selects(selector: LabelSelector, labels: Mapping[str, str]) -> bool:
-    if any(labels.get(key) != value for key, value in selector.match_labels.items()):
-        return False
-    return all(Requirement.of(one).has(labels.get(one.key)) for one in selector.match_expressions)
+    return selector is not None and holds(requirements_of(selector), pod.metadata.labels)

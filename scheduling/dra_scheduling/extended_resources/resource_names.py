@@ -1,17 +1,14 @@
 """Which resource names are extended resources, and the name under which every DeviceClass can be asked for."""
 
-import re
 from functools import lru_cache
+
+from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN, NAME_PART
 
 IMPLICIT_PREFIX = "deviceclass.resource.kubernetes.io/"
 NATIVE_DOMAIN = "kubernetes.io/"
 QUOTA_PREFIX = "requests."
 MAX_DOMAIN = 253 - len(QUOTA_PREFIX)
 """The quota name `requests.<name>` has to be a qualified name, too."""
-
-_LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"
-_DOMAIN = re.compile(rf"{_LABEL}(\.{_LABEL})*")
-_NAME = re.compile("[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?")
 
 
 def implicit_name(class_name: str) -> str:
@@ -26,7 +23,7 @@ def is_extended_name(name: str) -> bool:
     Native names (`cpu`, `hugepages-2Mi`, anything of `kubernetes.io/`) and quota names are none.
     """
     if name.startswith(IMPLICIT_PREFIX):
-        return _NAME.fullmatch(name, len(IMPLICIT_PREFIX)) is not None
+        return NAME_PART.fullmatch(name, len(IMPLICIT_PREFIX)) is not None
     return is_explicit_name(name)
 
 
@@ -36,4 +33,4 @@ def is_explicit_name(name: str) -> bool:
     domain, slash, rest = name.partition("/")
     if not slash or NATIVE_DOMAIN in name or name.startswith(QUOTA_PREFIX):
         return False
-    return len(domain) <= MAX_DOMAIN and bool(_DOMAIN.fullmatch(domain)) and bool(_NAME.fullmatch(rest))
+    return len(domain) <= MAX_DOMAIN and bool(DNS_SUBDOMAIN.fullmatch(domain)) and bool(NAME_PART.fullmatch(rest))

@@ -38,6 +38,7 @@ class Evaluator:
     """Evaluates nodes for one pod, within the pod's search budget, without changing the cluster.
 
     Equivalent nodes share the results of the rules that read only room, their search for devices, and their score.
+    Rules across nodes are left to the ranking.
     """
 
     __slots__ = ("_host", "_needs", "_nodes", "_pod_class", "_pools", "_verdicts")
@@ -50,7 +51,7 @@ class Evaluator:
         budget: SearchBudget = WHOLE_BUDGET,
         changes: ChangeLog | None = None,
     ) -> None:
-        self._pod_class = pod_class
+        self._pod_class = pod_class.local or pod_class
         self._nodes = nodes
         self._pools = devices.pools
         self._host = NodeHost(pod_class, devices, budget, changes)

@@ -30,7 +30,10 @@ need not even be asked there about taints: `plain_checks` are the rules that can
 """
 
 from collections import OrderedDict
+from collections.abc import Hashable
+from copy import copy
 from itertools import takewhile
+from typing import Any
 
 import msgspec
 
@@ -39,18 +42,22 @@ from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.domain_ranking import DomainRanking
+from dra_scheduling.fit.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Ranking
-from dra_scheduling.fit.rule import RuleView
+from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
+from dra_scheduling.topology.domains import DomainScore
 
 KEPT_CLASSES = 64
 """So many are kept in any case."""
 KEPT_VERDICTS = 1_000_000
 """Verdicts of nodes that all classes may hold together, some 200 bytes each; a class itself counts as several."""
 OWN_WEIGHT = 20
+KEPT_VARIANTS = 4_096
 
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -64,12 +71,15 @@ class PodClass:
         "checks",
         "claims",
         "device_checks",
+        "domain_scores",
         "extended",
         "features",
         "has_devices",
         "has_preferences",
+        "local",
         "needs",
         "only_nodes",
+        "ordered",
         "plain_checks",
         "pod",
         "ports",
@@ -99,7 +109,7 @@ class PodClass:
         self.requests, self.extended = self.needs.requested.node, self.needs.extended
         self.has_devices = bool(self.extended or resolved.claims)
         self.ports: tuple[HostPort, ...] = host_ports(pod)
-        self.checks, self.resource_checks, self.refusal = prepare(rulebook.rules, self, rulebook.view)
+        self.checks, self.resource_checks, self.refusal = prepare(rulebook.local_rules, self, rulebook.view)
         self.plain_checks = tuple(check for check in self.checks if check.rule.minds_plain_hosts)
         """The checks that can refuse a ready node without taints."""
         self.room_checks = tuple(takewhile(lambda check: check.rule.reads_only_room, self.resource_checks))
@@ -109,18 +119,40 @@ class PodClass:
         self.has_preferences = any(rule.minds_plain_hosts for rule in scores)
         """Whether a rule may give different scores to ready nodes without taints."""
         self.profile = rulebook.profile.with_scores({rule.name: score for rule, score in scores.items()})
-        domains = [one for check in self.checks if (one := check.domains) is not None]
         self.only_nodes = next(filter(None, (rule.only_nodes(prepared) for rule, prepared in self.checks)), None)
-        self.ranking = Ranking(domains, self.profile.order(), self.only_nodes)
+        ranking = Ranking(self.profile.order(), self.only_nodes)
+        self.ranking: Ranking | DomainRanking = ranking
+        self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
+        self.domain_scores: dict[str, DomainScore] = {}
+        self.local: PodClass | None = None
+        """The class without the rules across nodes; None if that is this one."""
 
     @property
-    def view(self) -> RuleView:
-        """The cluster that its rules were prepared for."""
-        return self._rulebook.view
+    def weight(self) -> int:
+        """The memory that the class holds, counted in verdicts."""
+        if self.local is None:
+            return OWN_WEIGHT + len(self.ranking) + len(self.ordered)
+        return OWN_WEIGHT + sum(len(check.domains) for check in self.checks)
+
+    def with_domain_rules(self, pod: Pod) -> "PodClass":
+        """Return the class with the rules across nodes as they apply to the pod. It shares the node-local verdicts."""
+        local, rules, view = self.local or self, self._rulebook.domain_rules, self._rulebook.view
+        found = copy(local)
+        found.pod, found.local = pod, local
+        checks, _, refusal = prepare(rules, found, view)
+        found.checks += checks
+        found.plain_checks += checks
+        found.refusal = local.refusal or refusal
+        found.domain_scores = {rule.name: score for rule in rules if (score := rule.domain_score(found, view))}
+        domains, scores = [one for check in checks for one in check.domains], found.domain_scores.values()
+        if domains or scores:
+            found.ranking = DomainRanking(local.ordered, view.topology.nodes, local.profile, domains, scores)
+        return found
 
     def apart(self) -> "PodClass":
         """Return the same class without the answers that are kept for it."""
-        return PodClass(self.pod, self.resolved, self.claims, rulebook=self._rulebook)
+        local = PodClass(self.pod, self.resolved, self.claims, rulebook=self._rulebook)
+        return local if self.local is None else local.with_domain_rules(self.pod)
 
 
 class PodClassCache:
@@ -130,7 +162,17 @@ class PodClassCache:
     be forgotten just before its turn, and every pod would cost a look at every node.
     """
 
-    __slots__ = ("_kept_verdicts", "_pod_classes", "_queries", "_revision", "_rulebook")
+    __slots__ = (
+        "_domain_rules",
+        "_kept_verdicts",
+        "_local_rules",
+        "_pod_classes",
+        "_queries",
+        "_revision",
+        "_rulebook",
+        "_variants",
+        "_variants_weight",
+    )
 
     def __init__(
         self,
@@ -139,6 +181,9 @@ class PodClassCache:
         rulebook: Rulebook = DEFAULT_RULEBOOK,
     ) -> None:
         self._rulebook = rulebook._replace(features=features)
+        self._local_rules, self._domain_rules = rulebook.local_rules, rulebook.domain_rules
+        self._variants: dict[Hashable, PodClass] = {}
+        self._variants_weight = 0
         self._kept_verdicts = kept_verdicts
         self._pod_classes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
         self._queries = Queries()
@@ -146,11 +191,31 @@ class PodClassCache:
 
     def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
         """Return the class of the pod, or why its claims cannot be parsed."""
+        local = self._local_class_of(pod, resolved, classes)
+        signatures = [rule.signature(pod, self._rulebook.view) for rule in self._domain_rules]
+        if not any(signatures) or isinstance(local, Refusal):
+            return local
+        key = (local, *signatures)
+        variant = self._variants.get(key)
+        if variant is None:
+            if self._variants_weight > KEPT_VARIANTS * OWN_WEIGHT:
+                self._forget_variants()
+            variant = self._variants[key] = local.with_domain_rules(pod)
+            self._variants_weight += variant.weight
+        return variant
+
+    def _forget_variants(self) -> None:
+        """Drop the classes with rules across nodes. They hold no answers, but keep their local classes in memory."""
+        self._variants.clear()
+        self._variants_weight = 0
+
+    def _local_class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
         if self._revision != classes.revision:
+            self._forget_variants()
             self._pod_classes.clear()
             self._queries = Queries()
             self._revision = classes.revision
-        key = _key(pod, resolved, self._rulebook)
+        key = _key(pod, resolved, self._local_rules, self._rulebook.view)
         pod_class = self._pod_classes.get(key)
         if pod_class is not None:
             self._pod_classes.move_to_end(key)
@@ -174,13 +239,14 @@ class PodClassCache:
         return prepare(self._rulebook.rules, BarePod(pod), self._rulebook.view).refusal
 
     def _make_room(self) -> None:
-        held = sum(OWN_WEIGHT + len(pod_class.ranking) for pod_class in self._pod_classes.values())
+        held = sum(pod_class.weight for pod_class in self._pod_classes.values())
         while held > self._kept_verdicts and len(self._pod_classes) > KEPT_CLASSES:
             _, oldest = self._pod_classes.popitem(last=False)
-            held -= OWN_WEIGHT + len(oldest.ranking)
+            held -= oldest.weight
+            self._forget_variants()
 
 
-def _key(pod: Pod, resolved: ResolvedClaims, rulebook: Rulebook) -> tuple[bytes, ...]:
-    """Return everything that a verdict may depend on: the signatures of all rules, and the pod's claims."""
-    signatures = [rule.signature(pod, rulebook.view) for rule in rulebook.rules]
+def _key(pod: Pod, resolved: ResolvedClaims, rules: tuple[Rule[Any], ...], view: RuleView) -> tuple[bytes, ...]:
+    """Return everything that a verdict may depend on: the signatures of the rules, and the pod's claims."""
+    signatures = [rule.signature(pod, view) for rule in rules]
     return (_encoder.encode(signatures), *map(claim_signature, resolved.claims))

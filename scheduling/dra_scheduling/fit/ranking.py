@@ -7,7 +7,7 @@ What nodes said of a trial is taken back with it: a ranking notes what it forget
 """
 
 import heapq
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import final
 
 import msgspec
@@ -16,7 +16,6 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.fit.score_profiles import AS_THEY_ARE, Score, ScoreOrder
 from dra_scheduling.state.change_log import ChangeLog, Everything, LogMark
-from dra_scheduling.state.domains import Domains
 
 SPARE_ENTRIES = 64
 NO_JOURNAL = Journal()
@@ -68,9 +67,8 @@ class Ranking:
     """Summary of all nodes on one pod class, with a heap of those that fit."""
 
     __slots__ = (
+        "_changed",
         "_cursor",
-        "_domains",
-        "_domains_cursor",
         "_fits",
         "_heap",
         "_journal",
@@ -84,15 +82,11 @@ class Ranking:
         "_tried",
     )
 
-    def __init__(
-        self, domains: Sequence[Domains] = (), order: ScoreOrder = AS_THEY_ARE, only: OnlyNodes | None = None
-    ) -> None:
-        """`domains` are the groups of nodes that verdicts go by, besides what they read of the node itself."""
-        self._domains = domains
+    def __init__(self, order: ScoreOrder = AS_THEY_ARE, only: OnlyNodes | None = None) -> None:
         self._order = order
         self._only = only
         self._node_count = 0
-        self._domains_cursor = 0
+        self._changed: set[str] | None = None
         self._cursor = -1
         self._takes = -1
         # What orders a node, its name, and the score that this was made from.
@@ -108,6 +102,20 @@ class Ranking:
         """The number of nodes whose verdicts are kept."""
         return len(self._fits) + len(self._refusals)
 
+    @property
+    def fits(self) -> Mapping[str, Score]:
+        """The scores of the nodes that fit."""
+        return self._fits
+
+    def take_changed(self) -> set[str] | Everything:
+        """Return the nodes whose verdicts may have changed since the last call. There is one caller: its index."""
+        changed, self._changed = self._changed, set()
+        return Everything.EVERYTHING if changed is None else changed
+
+    def undecided(self) -> Iterator[str]:
+        """Yield the nodes whose search ended without a result."""
+        return (node for node, verdict in self._refusals.items() if type(verdict) is Unknown)
+
     def refresh(self, nodes: Collection[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         """Look again at nodes that changed since the last refresh or were put off then; `nodes` are all there are."""
         changed = changes.since(self._cursor)
@@ -119,9 +127,7 @@ class Ranking:
             return
         if self._journal.is_kept:
             self._journal.note(self._place_setter())
-        if self._domains:
-            changed |= self._in_changed_domains(changes, self._domains_cursor)
-        self._cursor, self._domains_cursor = changes.end, changes.domains_end
+        self._cursor = changes.end
         for node in sorted(changed | self._postponed):
             self._reevaluate(node, evaluate)
 
@@ -180,14 +186,16 @@ class Ranking:
         if self._summary is None:
             said = self._refusals.values()
             refusals = [verdict.refusal for verdict in said]
-            if self._only is not None:
-                refusals += [self._only.refusal] * (self._node_count - len(self))
+            skipped = self._node_count - len(self)
+            others = [(self._only.refusal, skipped)] if self._only is not None and skipped else []
             wake = ClusterEvent.NODE
             # Nodes that look the same share their refusal.
-            for refusal in {id(each): each for each in refusals}.values():
+            for refusal in (*{id(each): each for each in refusals}.values(), *(each for each, _ in others)):
                 wake |= refusal.wake
             is_unknown = Unknown in set(map(type, said))
-            self._summary = Summary(fold(refusals), len(refusals), wake, is_unknown)
+            self._summary = Summary(
+                fold(refusals, others), len(refusals) + (skipped if others else 0), wake, is_unknown
+            )
         return self._summary
 
     def _evaluate_all(self, nodes: Iterable[str], changes: ChangeLog, evaluate: Evaluate) -> None:
@@ -196,7 +204,8 @@ class Ranking:
             self._order.dropped(score)
         self._fits, self._refusals, self._postponed, self._heap = {}, {}, set(), []
         self._summary = None
-        self._cursor, self._takes, self._domains_cursor = changes.end, changes.shared_takes, changes.domains_end
+        self._cursor, self._takes = changes.end, changes.shared_takes
+        self._changed = None
         if start is not None and self._journal.is_kept:
             tried = self._tried
             # What was not tried answers alike afterwards, so that a first look in a trial is not in vain.
@@ -209,15 +218,7 @@ class Ranking:
     def _heed_trial(self, changes: ChangeLog) -> None:
         self._journal = changes.journal
         if self._journal.is_kept:
-            tried, start = changes.tried, changes.start
-            if self._domains and start is not None and tried is not Everything.EVERYTHING:
-                tried |= self._in_changed_domains(changes, start.domains_end)
-            self._tried = tried
-
-    def _in_changed_domains(self, changes: ChangeLog, cursor: int) -> frozenset[str]:
-        """Return the nodes of groups that were closed or opened after the cursor."""
-        entries = changes.domains_since(cursor)
-        return frozenset().union(*(one.nodes_of(entries) for one in self._domains)) if entries else frozenset()
+            self._tried = changes.tried
 
     def _state_setter(self) -> Callable[[], None]:
         fits, refusals, postponed, heap = self._fits, self._refusals, self._postponed, self._heap
@@ -230,15 +231,16 @@ class Ranking:
             for score in fits.values():
                 self._order.noted(score)
             self._summary = None
+            self._changed = None
             set_place()
 
         return put_back
 
     def _place_setter(self) -> Callable[[], None]:
-        cursor, takes, domains_cursor = self._cursor, self._takes, self._domains_cursor
+        cursor, takes = self._cursor, self._takes
 
         def put_back() -> None:
-            self._cursor, self._takes, self._domains_cursor = cursor, takes, domains_cursor
+            self._cursor, self._takes = cursor, takes
 
         return put_back
 
@@ -248,7 +250,7 @@ class Ranking:
             self._drop(node)
             self._postponed.add(node)
         self._summary = None
-        self._cursor, self._takes, self._domains_cursor = start.end, start.shared_takes, start.domains_end
+        self._cursor, self._takes = start.end, start.shared_takes
 
     def _verdict_setter(self, node: str) -> Callable[[], None]:
         score, refusal, is_postponed = self._fits.get(node), self._refusals.get(node), node in self._postponed
@@ -286,6 +288,8 @@ class Ranking:
     def _drop(self, node: str) -> None:
         if self._journal.is_kept and (self._tried is Everything.EVERYTHING or node in self._tried):
             self._journal.note(self._verdict_setter(node))
+        if self._changed is not None:
+            self._changed.add(node)
         score = self._fits.pop(node, None)
         if score is not None:
             self._order.dropped(score)

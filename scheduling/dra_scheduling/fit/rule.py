@@ -4,11 +4,11 @@
 apply, or a refusal for all hosts. `score` (PreScore) runs once, too. Then each host is evaluated:
 
 - A `Rule` filters by labels, taints and ports.
-- A `DomainRule` looks across nodes. It keeps an index of placed pods and answers in domains: the values of a label.
+- A `DomainRule` looks across nodes. It reads counts of placed pods and answers in domains: the values of a label.
 - A `ResourceRule` asks for room or devices. These run last, and narrow the instance types of a planned host.
 """
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
@@ -20,9 +20,9 @@ from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.domains import Domains
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.pod_indexes import PodIndex
+from dra_scheduling.topology.cluster_topology import ClusterTopology
+from dra_scheduling.topology.domains import Domains, DomainScore
 from dra_scheduling.volumes.volume_book import VolumeBook
 
 Prepared = TypeVar("Prepared")
@@ -57,22 +57,11 @@ class Wanted(Protocol):
         """The feature gates of the cluster."""
 
 
-class RuleView(Protocol):
-    """What rules that look across nodes read of the cluster."""
+class RuleView(NamedTuple):
+    """What rules read of the cluster besides the host: where pods are, and the storage objects."""
 
-    @property
-    def volumes(self) -> VolumeBook:
-        """The storage objects, and what placed pods take of them."""
-
-    @property
-    def without_nominated(self) -> "RuleView | None":
-        """The view whose indexes leave nominated pods out, None in that view itself. Rules need not ask for it."""
-
-    def index_of(self, rule: "Rule[Any]") -> PodIndex | None:
-        """Return what the rule keeps of the pods that have a place in this cluster: what its `index` returned."""
-
-    def domains(self, key: str, missing: Refusal | None = None) -> Domains:
-        """Return new domains, of the nodes with each value of a label; `missing` is held against nodes without it."""
+    topology: ClusterTopology
+    volumes: VolumeBook
 
 
 class Rule(Generic[Prepared]):
@@ -100,10 +89,6 @@ class Rule(Generic[Prepared]):
         """Return what the rule reads of the pod and the objects it names, JSON-encodable. Equal ones share a class."""
         raise NotImplementedError
 
-    def index(self, view: RuleView) -> PodIndex | None:  # noqa: ARG002 - most rules look at one node
-        """Return what is to be told of each pod that takes or leaves a place in the cluster, None where nothing is."""
-        return None
-
     def prepare(self, wanted: Wanted, view: RuleView) -> Prepared | Refusal | None:
         """Return what such pods require of hosts, None for nothing, or why no host can take them.
 
@@ -113,10 +98,6 @@ class Rule(Generic[Prepared]):
 
     def score(self, wanted: Wanted, view: RuleView) -> RuleScore | None:  # noqa: ARG002 - most rules only filter
         """Return how the rule ranks feasible nodes for such pods, None if it has no preference."""
-        return None
-
-    def domains(self, prepared: Prepared) -> Domains | None:  # noqa: ARG002 - most rules look at one node
-        """Return the groups of nodes that the answer goes by, None where it goes by the node itself."""
         return None
 
     def only_nodes(self, prepared: Prepared) -> OnlyNodes | None:  # noqa: ARG002 - most rules cannot tell
@@ -132,22 +113,23 @@ class Rule(Generic[Prepared]):
         return ()
 
 
-class DomainRule(Rule[Domains]):
-    """A rule about groups of nodes; what it prepares for a class are the `Domains` that its index keeps up to date."""
+class DomainRule(Rule[tuple[Domains, ...]]):
+    """A rule about topology domains. It prepares one `Domains` for each term, and its verdicts are never cached."""
 
     monotone: ClassVar[bool] = False
 
-    def domains(self, prepared: Domains) -> Domains:
-        """Return what is closed to the class."""
-        return prepared
+    def signature(self, pod: Pod, view: RuleView) -> Hashable:
+        """Return what the rule reads of the pod, None if it neither filters nor scores for it."""
+        raise NotImplementedError
 
-    def filter(self, prepared: Domains, host: Host) -> Refusal | None:
-        """Return what is held against the group that the host is in."""
-        return prepared.refusal(host.node.metadata.labels)
+    def domain_score(self, wanted: Wanted, view: RuleView) -> DomainScore | None:
+        """Return how the rule ranks feasible nodes for such pods, None if it has no preference."""
+        raise NotImplementedError
 
-    def preference(self, prepared: Domains, value: str) -> int:  # noqa: ARG002 - most rules take any that is open
-        """Return what orders the open values for a node that may still have any of them, the smallest first."""
-        return 0
+    def filter(self, prepared: tuple[Domains, ...], host: Host) -> Refusal | None:
+        """Return the refusal of the first term that closes a domain of the host."""
+        labels = host.node.metadata.labels
+        return next(filter(None, (domains.refusal(labels) for domains in prepared)), None)
 
 
 class ResourceRule(Rule[Prepared]):
@@ -181,9 +163,9 @@ class Check(NamedTuple):
         return self.rule.filter(self.prepared, host)
 
     @property
-    def domains(self) -> Domains | None:
-        """The groups of nodes that the answer goes by, None where it goes by the node itself."""
-        return self.rule.domains(self.prepared)
+    def domains(self) -> tuple[Domains, ...]:
+        """The verdicts on domains that decide; none if the node itself does."""
+        return self.prepared if isinstance(self.rule, DomainRule) else ()
 
     def terms(self) -> tuple[NodeSelectorTerm, ...]:
         """Return terms of which a node to be must meet one; none where labels do not decide."""

@@ -13,6 +13,7 @@ from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
 from dra_scheduling.fit.host import Host, ResourceHost
+from dra_scheduling.fit.inter_pod_affinity import InterPodAffinity
 from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
 from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
 from dra_scheduling.fit.node_declared_features import NodeDeclaredFeatures
@@ -22,8 +23,8 @@ from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedulable
 from dra_scheduling.fit.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
-from dra_scheduling.fit.pod_rules import UnsupportedFields
-from dra_scheduling.fit.rule import Check, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
+from dra_scheduling.fit.pod_topology_spread import PodTopologySpread
+from dra_scheduling.fit.rule import Check, DomainRule, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.fit.taint_toleration import TaintToleration
 from dra_scheduling.fit.volume_binding import VolumeBindingRule
@@ -32,9 +33,8 @@ from dra_scheduling.fit.volume_zone import VolumeZone
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog
-from dra_scheduling.state.domains import Domains, NodeLabels
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.pod_indexes import Layer, PodIndex, PodIndexes
+from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 
 NODE_RULES: tuple[Rule[Any], ...] = (
@@ -47,13 +47,14 @@ NODE_RULES: tuple[Rule[Any], ...] = (
 )
 """The rules that read nothing of a host but the node itself."""
 RULES: tuple[Rule[Any], ...] = (
-    UnsupportedFields(),
     *NODE_RULES,
     NodePorts(),
     VolumeRestrictions(),
     NodeVolumeLimits(),
     VolumeBindingRule(),
     VolumeZone(),
+    PodTopologySpread(),
+    InterPodAffinity(),
     AllocatedClaims(),
     ExtendedResources(),
     NodeResourcesFit(),
@@ -91,49 +92,10 @@ class BareNode(msgspec.Struct):
         return term_matches(term, self.node.name, self.node.metadata.labels)
 
 
-class IndexedCluster:
-    """The view of a cluster that rules have; each of them has one index of its pods there."""
-
-    __slots__ = ("_changes", "_indexes", "_labels", "_layer", "_pods", "volumes", "without_nominated")
-
-    def __init__(
-        self,
-        rules: tuple[Rule[Any], ...],
-        pods: PodIndexes,
-        labels: NodeLabels,
-        changes: ChangeLog,
-        volumes: VolumeBook,
-        layer: Layer = Layer.WITH_NOMINATED,
-    ) -> None:
-        self._pods, self._labels, self._changes = pods, labels, changes
-        self._indexes: dict[str, PodIndex | None] = {}
-        self._layer = layer
-        self.volumes = volumes
-        self.without_nominated: IndexedCluster | None = None
-        if layer is Layer.WITH_NOMINATED:
-            # What a monotone rule takes with more pods it takes with fewer.
-            twice = tuple(rule for rule in rules if not rule.monotone)
-            self.without_nominated = IndexedCluster(twice, pods, labels, changes, volumes, Layer.WITHOUT_NOMINATED)
-        for rule in rules:
-            self.index_of(rule)
-
-    def index_of(self, rule: Rule[Any]) -> PodIndex | None:
-        """Return what the rule keeps of the pods that have a place; asked for the first time, no pod has one yet."""
-        if rule.name not in self._indexes:
-            index = self._indexes[rule.name] = rule.index(self)
-            if index is not None:
-                self._pods.add(index, self._layer)
-        return self._indexes[rule.name]
-
-    def domains(self, key: str, missing: Refusal | None = None) -> Domains:
-        """Return new domains, of the nodes with each value of a label; `missing` is held against nodes without it."""
-        return Domains(key, self._labels, self._changes, missing)
-
-
-def empty_view() -> IndexedCluster:
+def empty_view() -> RuleView:
     """Return the view of a cluster without nodes and pods."""
     changes = ChangeLog()
-    return IndexedCluster((), PodIndexes(changes), NodeLabels({}), changes, VolumeBook(changes))
+    return RuleView(ClusterTopology(changes.journal), VolumeBook(changes))
 
 
 EMPTY_VIEW = empty_view()
@@ -146,6 +108,16 @@ class Rulebook(NamedTuple):
     view: RuleView = EMPTY_VIEW
     profile: Profile = PACK
     features: Features = DEFAULT_FEATURES
+
+    @property
+    def local_rules(self) -> tuple[Rule[Any], ...]:
+        """The rules whose verdict on a node holds until that node changes."""
+        return tuple([rule for rule in self.rules if not isinstance(rule, DomainRule)])
+
+    @property
+    def domain_rules(self) -> tuple[DomainRule, ...]:
+        """The rules across nodes."""
+        return tuple([rule for rule in self.rules if isinstance(rule, DomainRule)])
 
 
 DEFAULT_RULEBOOK = Rulebook()
@@ -165,7 +137,7 @@ def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_V
     resource_checks: list[ResourceCheck] = []
     refusal: Refusal | None = None
     for rule in rules:
-        prepared = _prepare_both_layers(rule, wanted, view)
+        prepared = rule.prepare(wanted, view)
         if prepared is None:
             continue
         if isinstance(prepared, Refusal):
@@ -175,18 +147,6 @@ def prepare(rules: Iterable[Rule[Any]], wanted: Wanted, view: RuleView = EMPTY_V
         else:
             checks.append(Check(rule, prepared))
     return PreparedRules(tuple(checks), tuple(resource_checks), refusal)
-
-
-def _prepare_both_layers(rule: Rule[Any], wanted: Wanted, view: RuleView) -> object:
-    """Return what the rule prepares, its domains open only where they are so with and without nominated pods."""
-    prepared = rule.prepare(wanted, view)
-    domains = None if prepared is None or rule.monotone or isinstance(prepared, Refusal) else rule.domains(prepared)
-    if domains is not None and view.without_nominated is not None:
-        without = rule.prepare(wanted, view.without_nominated)
-        if isinstance(without, Refusal):
-            return without
-        domains.without_nominated = rule.domains(without)
-    return prepared
 
 
 def refusals(checks: Iterable[Check], host: Host) -> Iterator[Refusal]:

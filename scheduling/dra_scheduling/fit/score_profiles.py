@@ -6,7 +6,7 @@ nodes that take the pod, so that the score of one node depends on the others. No
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import NamedTuple, Protocol
+from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
 
@@ -23,8 +23,11 @@ from dra_scheduling.fit.score_terms import (
     room_left_free,
 )
 
+Tier = TypeVar("Tier")
 Score = tuple[int, ...]
 """What the terms of a profile say of a node, one number a term."""
+DomainPoints = tuple[int, int]
+"""The weighted scores of rules across nodes: from the terms of pods, and from the cluster's default constraints."""
 
 
 class Normalization(NamedTuple):
@@ -41,7 +44,7 @@ class Normalization(NamedTuple):
 class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     """A score that a rule adds to every profile: a count of 0 or more, where more is better unless it is reversed.
 
-    The count is kept until the node changes, or one of the rule's domains opens or closes. Tiers ignore `weight`.
+    The count is kept until the node changes. Tiers ignore `weight`.
     """
 
     count: Term
@@ -59,6 +62,9 @@ class ScoreOrder(Protocol):
 
     def key(self, score: Score) -> Score:
         """Return what orders a node of this score, the smallest first, as long as nothing is `unsettled`."""
+
+    def relative(self, score: Score) -> Score:
+        """Return the terms of the score whose worth depends on the other nodes."""
 
     def noted(self, score: Score) -> None:
         """Take note of a node of this score."""
@@ -86,6 +92,9 @@ class Profile(Protocol):
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Profile":
         """Return the profile with the scores of rules added, given by rule name in the order of the rulebook."""
 
+    def with_points(self, key: Score, points: DomainPoints) -> Score:
+        """Return what orders a node, given its key in `order` and the points of its domains."""
+
 
 class _AsTheyAre:
     """The order of scores that are compared number by number."""
@@ -94,6 +103,9 @@ class _AsTheyAre:
 
     def key(self, score: Score) -> Score:
         return score
+
+    def relative(self, score: Score) -> Score:  # noqa: ARG002  nothing depends on other nodes
+        return ()
 
     def noted(self, score: Score) -> None:
         pass
@@ -115,12 +127,24 @@ class Tiers(msgspec.Struct, frozen=True):
     terms: Mapping[str, Term]
     before_rules: int = 0
     """How many of the terms outweigh the scores of rules."""
+    after_defaults: int = 0
+    """How many of the terms count less than the cluster's default spread."""
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
         """Return the profile with one more tier for each score."""
         terms = list(self.terms.items())
         terms[self.before_rules : self.before_rules] = [(name, score.as_tier()) for name, score in scores.items()]
-        return Tiers(self.name, dict(terms), self.before_rules)
+        return Tiers(self.name, dict(terms), self.before_rules + len(scores), self.after_defaults)
+
+    def with_points(self, key: Score, points: DomainPoints) -> Score:
+        """Return the key with two more tiers: one behind the scores of rules, and one for the default spread."""
+        own, default = points
+        return self.with_tiers(key, -own, -default)
+
+    def with_tiers(self, tiers: Sequence[Tier], own: Tier, default: Tier) -> tuple[Tier, ...]:
+        """Return the values or the names of the tiers, with those for `DomainPoints` in their places."""
+        first, second = self.before_rules, len(tiers) - self.after_defaults
+        return (*tiers[:first], own, *tiers[first:second], default, *tiers[second:])
 
     def score(self, node: FeasibleNode) -> Score:
         """Return what the terms say, in their order."""
@@ -154,6 +178,10 @@ class Weights(msgspec.Struct, frozen=True):
         )
         return Weights(self.name, (*added, *self.terms))
 
+    def with_points(self, key: Score, points: DomainPoints) -> Score:
+        """Return minus the sum, the points included."""
+        return (key[0] - sum(points),)
+
     def score(self, node: FeasibleNode) -> Score:
         """Return what the terms say, before they are normalized."""
         return tuple([one.term(node) for one in self.terms])
@@ -182,6 +210,10 @@ class WeightedOrder:
             value = said if one.normalization is None else one.normalization.of(said, self._highest[number])
             total += value * one.weight
         return (-total,)
+
+    def relative(self, score: Score) -> Score:
+        """Return the counts that get normalized."""
+        return tuple([score[number] for number in self._normalized])
 
     def noted(self, score: Score) -> None:
         """Take note of a node of this score, which may have more of something than all others."""
@@ -217,6 +249,7 @@ PACK = Tiers(
         "NodeResourcesFit": room_left_free,
     },
     before_rules=1,
+    after_defaults=1,
 )
 """Large free pieces stay whole: pods go where least is left."""
 KUBE_SCHEDULER = Weights(

@@ -10,12 +10,11 @@ from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import Normalization, RuleScore
 from dra_scheduling.fit.score_terms import FeasibleNode
-from dra_scheduling.model.node_selectors import Taint, Toleration
+from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
 from dra_scheduling.model.pods import Node, Pod
 
 Tolerations = tuple[Toleration, ...]
 AVOIDING_EFFECT = "PreferNoSchedule"
-REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 
 
 class PodTolerations(NamedTuple):

@@ -1,12 +1,12 @@
 """InstanceTypes made ready: templates to plan with, and the slices that a node of the type will publish."""
 
+from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.instancetypes.expansion import Expanded, attribute_bindings, expand
 from dra_scheduling.instancetypes.instance_type_faults import InstanceTypeFault
 from dra_scheduling.instancetypes.instance_type_status import namesake_fault, status_of
 from dra_scheduling.instancetypes.offerings import (
     CAPACITY_TYPE_LABEL,
     MOST_CHARACTERS,
-    ZONE_LABEL,
     offering_requirements,
 )
 from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL

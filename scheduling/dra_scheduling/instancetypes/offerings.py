@@ -2,15 +2,13 @@
 
 from collections.abc import Iterator
 
-from dra_scheduling.basics.requirements import Requirement, Requirements, under_present_name
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL, Requirement, Requirements, under_present_name
 from dra_scheduling.instancetypes.instance_type_faults import Findings
 from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, InstanceOffering, InstanceTypeSpec
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 from kube_cel.quantity import Quantity
 
 CAPACITY_TYPE_LABEL = "karpenter.sh/capacity-type"
-HOSTNAME_LABEL = "kubernetes.io/hostname"
-ZONE_LABEL = "topology.kubernetes.io/zone"
 OF_THE_NODE = frozenset({HOSTNAME_LABEL, NODE_POOL_LABEL})
 MOST_CHARACTERS = 63
 ZERO = Quantity.from_int(0)

@@ -27,6 +27,7 @@ from dra_scheduling.model.storage import (
     StorageObject,
     VolumeAttachment,
 )
+from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, SelectingObject, Service, StatefulSet
 
 KubernetesObject = (
     Node
@@ -38,6 +39,7 @@ KubernetesObject = (
     | DeviceClass
     | DeviceTaintRule
     | StorageObject
+    | SelectingObject
     | BindRequest
     | NodePool
     | NodeClaim
@@ -109,6 +111,10 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(VolumeAttachment, "storage.k8s.io/v1", "volumeattachments", (SCHEDULER,)),
     _kind(PersistentVolume, "v1", "persistentvolumes", (SCHEDULER, BINDER)),
     _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER, BINDER), "namespaced"),
+    _kind(Service, "v1", "services", (SCHEDULER,), "namespaced"),
+    _kind(ReplicationController, "v1", "replicationcontrollers", (SCHEDULER,), "namespaced"),
+    _kind(ReplicaSet, "apps/v1", "replicasets", (SCHEDULER,), "namespaced"),
+    _kind(StatefulSet, "apps/v1", "statefulsets", (SCHEDULER,), "namespaced"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.

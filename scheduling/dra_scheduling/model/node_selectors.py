@@ -6,6 +6,7 @@ import msgspec
 
 from dra_scheduling.model.base import Value
 
+REFUSING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt"})
 COMPARISONS = frozenset({"Gt", "Lt"})
 DECIMAL = re.compile(r"0|-?[1-9][0-9]{0,18}")

@@ -9,7 +9,6 @@ from itertools import islice, product
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirement
-from dra_scheduling.fit.rule import Check, DomainRule
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.provisioning.host_refusals import as_host_refusal
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -23,7 +22,7 @@ def in_open_domains(host: PlannedNode, asked: PendingPod, variant: Variant) -> I
         refusal = first_refusal(asked.domain_checks, host.under(host.requirements))
         return iter((variant,)) if refusal is None else as_host_refusal(refusal)
     choices: list[list[Requirement]] = []
-    for key in dict.fromkeys(domains.key for check in asked.domain_checks if (domains := check.domains) is not None):
+    for key in dict.fromkeys(domains.key for check in asked.domain_checks for domains in check.domains):
         found = _open_values(key, host, asked, variant)
         if isinstance(found, Refusal):
             return as_host_refusal(found)
@@ -34,13 +33,10 @@ def in_open_domains(host: PlannedNode, asked: PendingPod, variant: Variant) -> I
 
 def _open_values(key: str, host: PlannedNode, asked: PendingPod, variant: Variant) -> list[str] | Refusal:
     """Return the values that are open to the pod, the preferred one first; none where the label does not matter."""
-    checks = [one for one in asked.domain_checks if one.domains is not None and one.domains.key == key]
+    terms = [one for check in asked.domain_checks for one in check.domains if one.key == key]
     possible = _possible_values(key, host, variant)
     refusal: Refusal | None = None
-    for check in checks:
-        domains = check.domains
-        if domains is None:
-            continue
+    for domains in terms:
         if not possible and domains.missing is not None:
             return domains.missing
         for value in sorted(possible):
@@ -51,7 +47,11 @@ def _open_values(key: str, host: PlannedNode, asked: PendingPod, variant: Varian
     if not possible and refusal is not None:
         return refusal
     # A host is told from all others by its name, which nobody has to require of it.
-    return [] if key == HOSTNAME else sorted(possible, key=lambda value: (_preference(checks, value), value))
+    return (
+        []
+        if key == HOSTNAME
+        else sorted(possible, key=lambda value: (sum(one.preference(value) for one in terms), value))
+    )
 
 
 def _possible_values(key: str, host: PlannedNode, variant: Variant) -> frozenset[str]:
@@ -61,7 +61,3 @@ def _possible_values(key: str, host: PlannedNode, variant: Variant) -> frozenset
     wanted = variant.requirements or ()
     within = known.narrowed(wanted) if known.conflict(wanted) is None else known
     return frozenset(host.spec.table.values_of(key, host.types, within))
-
-
-def _preference(checks: list[Check], value: str) -> int:
-    return sum(check.rule.preference(check.prepared, value) for check in checks if isinstance(check.rule, DomainRule))

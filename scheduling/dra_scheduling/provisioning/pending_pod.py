@@ -61,14 +61,12 @@ class PendingPod:
         self.pod_class = pod_class
         self.resolved = resolved
         self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks))
-        self.domain_checks = tuple(one for one in pod_class.checks if one.domains is not None)
+        self.domain_checks = tuple(one for one in pod_class.checks if one.domains)
         """The rules that look across nodes, which decide where a host may be."""
         self.is_monotone = all(one.rule.monotone for one in pod_class.checks)
         """Whether a host that refused the pod refuses it for the rest of the plan, which only ever adds pods."""
         self.checks = tuple(
-            one
-            for one in pod_class.checks
-            if not (one.rule.is_of_instance_type or one.terms() or one.domains is not None)
+            one for one in pod_class.checks if not (one.rule.is_of_instance_type or one.terms() or one.domains)
         )
         """The rules to ask whatever the labels and the machine are; `plain_checks` are those to ask of plain hosts."""
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)

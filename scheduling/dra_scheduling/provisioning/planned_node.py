@@ -20,16 +20,18 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.machine_room import MachineRoom
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin, PlannedHost
 from dra_scheduling.provisioning.node_allocatable_resources import OfNode, plus
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.state.host_ports import HostPort
-from dra_scheduling.state.pod_indexes import PlacedPod, PodIndexes
 from dra_scheduling.template_devices import Allotment, TemplateAllocator
+from dra_scheduling.topology.cluster_topology import ClusterTopology
+from dra_scheduling.topology.placed_pods import PlacedPod
 from dra_scheduling.volumes.volume_book import VolumeBook
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -65,7 +67,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     pools: PoolIndex
     volumes: VolumeBook
     daemons: Daemons
-    placed: PodIndexes
+    placed: ClusterTopology
     of_node: OfNode | None = None
     budget: SearchBudget
     effort: PlanEffort
@@ -81,7 +83,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             pools=cluster.pools,
             volumes=cluster.volumes,
             daemons=Daemons(cluster, allocator, budget, of_node),
-            placed=cluster.placements.indexes,
+            placed=cluster.topology,
             of_node=of_node,
             budget=budget,
             effort=PlanEffort(),
@@ -202,10 +204,11 @@ class PlannedNode:
 
     def count_pods(self, context: PlanContext) -> None:
         """Let rules that look across nodes count the pods of the host where it is to be, as far as that is known."""
-        if context.placed:
+        if context.placed.kept:
             labels = {HOSTNAME: self.spec.name, **self.under(self.requirements).node.metadata.labels}
+            context.placed.set_node(self.spec.name, Node(ObjectMeta(name=self.spec.name, labels=labels)))
             for pod in self.pods:
-                context.placed.settle(pod.key, PlacedPod(pod, labels))
+                context.placed.place(pod.key, PlacedPod(pod, self.spec.name))
 
     def reserve_for_daemons(self, context: PlanContext) -> Reserved:
         """Let DaemonSets have their devices before any pod has; return what that came to."""

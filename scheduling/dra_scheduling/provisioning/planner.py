@@ -165,7 +165,7 @@ class Planner:
         self._least = _least_of(asked)
         left = sorted(asked, key=planning_order)
         while left:
-            openings, again = self._cluster.changes.openings, list[PendingPod]()
+            planned, again = len(nominations), list[PendingPod]()
             for one in left:
                 before = self._hosts.context.effort.steps
                 placed = self.place(one)
@@ -178,7 +178,7 @@ class Planner:
                     again.append(one)
                     waiting[one.pod.metadata.uid] = unplaced(one.pod, placed)
             # Pods that were planned meanwhile may have opened a group of nodes to those that it was closed to.
-            left = again if openings != self._cluster.changes.openings else []
+            left = again if planned != len(nominations) else []
             refused += [waiting[one.pod.metadata.uid] for one in again if not left]
         return ProvisioningResult(
             created=tuple(map(self.write, self.opened)),

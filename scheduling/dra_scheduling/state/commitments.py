@@ -25,7 +25,8 @@ from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook, Intent
 from dra_scheduling.state.node_state import NodeState, PodCharge, charge_of
-from dra_scheduling.state.pod_indexes import PlacedPod, PodIndexes
+from dra_scheduling.topology.cluster_topology import ClusterTopology
+from dra_scheduling.topology.placed_pods import PlacedPod
 
 SPECIAL_ENTRY = "<extended-resources>"
 UseVolumes = Callable[[ObjectKey, VolumeUse | None], ClusterEvent]
@@ -76,17 +77,22 @@ class Commitments:
         "_plans",
         "_pod_of",
         "_requests",
+        "_topology",
         "_use_volumes",
-        "indexes",
         "pods",
     )
 
     def __init__(
-        self, nodes: dict[str, NodeState], claims: ClaimBook, changes: ChangeLog, use_volumes: UseVolumes
+        self,
+        nodes: dict[str, NodeState],
+        claims: ClaimBook,
+        changes: ChangeLog,
+        use_volumes: UseVolumes,
+        topology: ClusterTopology,
     ) -> None:
         self._use_volumes = use_volumes
         self.pods: dict[ObjectKey, Pod] = {}
-        self.indexes = PodIndexes(changes)
+        self._topology = topology
         self._nodes = nodes
         self._claims = claims
         self._changes = changes
@@ -111,16 +117,7 @@ class Commitments:
         key = self._key_of.get(uid)
         if key is not None:
             self._use_volumes(key, None)
-            self.indexes.settle(key, None)
-
-    def node_changed(self, node: str) -> ClusterEvent:
-        """Let rules know that the node is there, is not there, or has other labels; return what this could help."""
-        if not self.indexes:
-            return ClusterEvent.NOTHING
-        change = self.indexes.nodes_changed()
-        for uid in self._by_node.get(node, ()):
-            change |= self._reindex(self._key_of[uid])
-        return change
+            self._topology.place(key, None)
 
     def is_committed(self, key: ObjectKey) -> bool:
         """Whether the pod has a place already; a nomination is none."""
@@ -245,15 +242,10 @@ class Commitments:
 
     def _settle(self, key: ObjectKey) -> ClusterEvent:
         change = self._commit(key)
-        return change | self._reindex(key) if self.indexes else change
-
-    def _reindex(self, key: ObjectKey) -> ClusterEvent:
-        """Let rules count the pod where it is by now."""
-        commitment = self._commitments.get(key)
-        state = self._nodes.get(commitment.node) if commitment is not None else None
-        if commitment is None or state is None:
-            return self.indexes.settle(key, None)
-        return self.indexes.settle(key, PlacedPod(self.pods[key], state.node.metadata.labels, commitment.is_nominated))
+        pod, now = self.pods.get(key), self._commitments.get(key)
+        placed = None if pod is None or now is None else PlacedPod(pod, now.node, now.is_nominated)
+        opened = self._topology.observe_pod(key, pod, placed)
+        return change | opened if opened else change
 
     def _commit(self, key: ObjectKey) -> ClusterEvent:
         before, now = self._commitments.get(key), self._commitment(key)

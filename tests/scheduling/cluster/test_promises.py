@@ -16,14 +16,13 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
-from dra_cases.domain_rules import APP, JOINS, KEEPS_OUT, ZONE, KeptOut, ZoneAffinity, ZoneSpread
+from dra_builders.zone_terms import APP, JOINS, KEEPS_OUT, ZONE, labelled
 from dra_cases.trials import answers_of, nodes_for, state_of
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
@@ -33,10 +32,6 @@ from dra_scheduling.wire import KubernetesObject
 
 def bound(one: Pod) -> Pod:
     return replace(one, spec=replace(one.spec, node_name="n1"))
-
-
-def labelled(name: str, labels: dict[str, str]) -> Pod:
-    return replace(pod(name), metadata=replace(pod(name).metadata, labels=labels))
 
 
 GPU = DeviceID(GPU_DRIVER, "n1", "gpu-0")
@@ -55,7 +50,7 @@ ONE_GPU: tuple[KubernetesObject, ...] = (
 
 
 def scheduler_of(*objects: KubernetesObject) -> Scheduler:
-    scheduler = Scheduler(rules=(*RULES, ZoneAffinity(), ZoneSpread(1), KeptOut()))
+    scheduler = Scheduler()
     scheduler.observe(LeadershipChanged(is_leading=True), 0)
     for value in objects:
         scheduler.observe(ObjectChanged(value), 0)

@@ -223,7 +223,7 @@ COSTS: dict[str, tuple[int, Callable[[Cluster, Statement], object]]] = {
     "terminating": (2, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.TERMINATING)),
     "gone": (5, lambda cluster, trial: trial.evict(named(cluster, "user"), EvictedAs.GONE)),
     "decide and assume": (9, decide_and_assume),
-    "close": (1, lambda _, trial: trial.close("n0")),
+    "close": (2, lambda _, trial: trial.close("n0")),
     "nominate": (
         2,
         lambda cluster, trial: trial.nominate(named(cluster, "waits"), cluster.inventory.claims["claim-n0"]),

@@ -3,26 +3,19 @@
 from collections.abc import Mapping
 
 from dra_builders.values import node, pod
-from dra_cases.domain_rules import APP, KEEPS_OUT, ZONE, KeptOut, ZoneSpread
+from dra_builders.zone_terms import ZONE, app_pod
 from dra_cases.turns import NOW, Play, Turn
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
-from dra_scheduling.fit.rules import RULES
-from dra_scheduling.model.pods import Pod
 from dra_simulator.explain.explain_pod import explain_with_supply
 
 SUPPLY = {"pools": {"p": {}}, "types": {"t": {"cpu": 4, "zones": ["z1", "z2", "z3"]}}}
 
 
-def play(*rules: ZoneSpread | KeptOut) -> Play:
+def play() -> Play:
     found = Play()
-    found.cluster = Cluster(rules=(*RULES, *rules))
     found.add(SUPPLY)
     return found
-
-
-def app_pod(name: str, app: str = "web", *, on: str = "", keeps_out: str = "") -> Pod:
-    return pod(name, labels={APP: app} | ({KEEPS_OUT: keeps_out} if keeps_out else {}), node_name=on)
 
 
 def zones_of(turn: Turn) -> Mapping[tuple[str, ...], object]:
@@ -31,7 +24,7 @@ def zones_of(turn: Turn) -> Mapping[tuple[str, ...], object]:
 
 
 def test_nodes_are_planned_in_the_zones_that_a_rule_leaves_open_as_the_plan_itself_fills_them() -> None:
-    world = play(ZoneSpread(1))
+    world = play()
     for zone in ("z1", "z2", "z3"):
         world.cluster.apply(node(f"full-{zone}", labels={ZONE: zone}, allocatable={"pods": "1"}))
         world.cluster.apply(pod(f"fills-{zone}", node_name=f"full-{zone}"))
@@ -45,7 +38,7 @@ def test_nodes_are_planned_in_the_zones_that_a_rule_leaves_open_as_the_plan_itse
 
 
 def test_a_plan_leaves_nothing_behind_that_rules_count() -> None:
-    world = play(ZoneSpread(1))
+    world = play()
     world.cluster.apply(node("n1", labels={ZONE: "z1"}))
     world.cluster.apply(node("n2", labels={ZONE: "z2"}, allocatable={"pods": "0"}))
     world.cluster.apply(app_pod("first"))
@@ -59,7 +52,7 @@ def test_a_plan_leaves_nothing_behind_that_rules_count() -> None:
 
 
 def test_no_node_is_planned_in_a_zone_that_a_running_pod_keeps_the_pod_out_of() -> None:
-    world = play(KeptOut())
+    world = play()
     world.cluster.apply(node("n1", labels={ZONE: "z1"}))
     world.cluster.apply(app_pod("loud", "db", on="n1", keeps_out="web"))
     world.cluster.apply(app_pod("w0"))
@@ -68,7 +61,7 @@ def test_no_node_is_planned_in_a_zone_that_a_running_pod_keeps_the_pod_out_of() 
 
 
 def test_pods_of_one_plan_that_keep_others_out_get_zones_of_their_own() -> None:
-    world = play(KeptOut())
+    world = play()
     world.cluster.apply(app_pod("a", "loud", keeps_out="web"))
     world.cluster.apply(app_pod("b"))
 
@@ -78,24 +71,24 @@ def test_pods_of_one_plan_that_keep_others_out_get_zones_of_their_own() -> None:
 
 
 def test_a_pod_says_that_every_zone_of_new_nodes_is_closed_to_it() -> None:
-    world = play(KeptOut())
+    world = play()
     for zone in ("z1", "z2", "z3"):
         world.cluster.apply(node(zone, labels={ZONE: zone}))
         world.cluster.apply(app_pod(f"loud-{zone}", "db", on=zone, keeps_out="web"))
     lost = app_pod("w0")
     world.cluster.apply(lost)
 
-    assert "NodePool p: in its zone a pod keeps out app web" in world.turn().refuses["w0"]
+    assert "NodePool p: node(s) didn't satisfy existing pods anti-affinity" in world.turn().refuses["w0"]
     story = explain_with_supply(world.cluster, lost, NOW)
     (group,) = story.nodes
-    assert [one.reason for one in group.reasons] == ["KeptOut"]
+    assert [one.reason for one in group.reasons] == ["ExistingPodsAntiAffinity"]
     assert story.supply is not None
     (types,) = story.supply.groups
-    assert [one.reason for one in types.view.refusals] == ["KeptOut"]
+    assert [one.reason for one in types.view.refusals] == ["ExistingPodsAntiAffinity"]
 
 
 def test_what_if_counts_pods_where_they_would_be() -> None:
-    cluster = Cluster(rules=(*RULES, ZoneSpread(1)))
+    cluster = Cluster()
     for name, zone in (("n1", "z1"), ("n2", "z2"), ("n3", "z2")):
         cluster.apply(node(name, labels={ZONE: zone}))
     cluster.apply(app_pod("p", on="n1"))
@@ -109,7 +102,7 @@ def test_what_if_counts_pods_where_they_would_be() -> None:
 
 
 def test_what_if_says_that_a_zone_would_be_closed() -> None:
-    cluster = Cluster(rules=(*RULES, KeptOut()))
+    cluster = Cluster()
     cluster.apply(node("n1", labels={ZONE: "z1"}))
     cluster.apply(node("n2", labels={ZONE: "z2"}))
     cluster.apply(app_pod("loud", "db", on="n2", keeps_out="web"))

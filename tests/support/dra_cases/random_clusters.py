@@ -10,12 +10,11 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from dra_cases.domain_rules import APP, KEEPS_OUT, ZONE, KeptOut, ZoneSpread
+from dra_builders.zone_terms import APP, KEEPS_OUT, ZONE, zone_terms
 from dra_oracle.clusters import random_cluster
 from dra_scheduling.basics.features import features_named
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.claims import ResourceClaimConsumerReference
 from dra_scheduling.model.pods import claim_keys
 from dra_scheduling.provisioning import plan
@@ -30,8 +29,7 @@ OF_NODE = {"cpu": {"mapping": {"deviceMultiplier": "500m"}}, "memory": {"overhea
 def living_cluster(seed: int) -> Cluster:
     """Return the cluster of this seed; each call makes another one, which is the same."""
     drawn = random_cluster(seed)
-    rules = (*RULES, ZoneSpread(1), KeptOut())
-    cluster = Cluster(features=features_named(f"{drawn.gates},DRANodeAllocatableResources=true"), rules=rules)
+    cluster = Cluster(features=features_named(f"{drawn.gates},DRANodeAllocatableResources=true"))
     for raw in _objects(deepcopy(drawn.objects)):
         cluster.apply(read(raw))
     waits = schedule(cluster, [pod for pod in cluster.pending() if not pod.metadata.name.startswith("late")]).outcomes
@@ -82,6 +80,7 @@ def _pod(name: str, claims: dict[str, str], labels: Json, limits: Json | None = 
         "metadata": {"name": name, "uid": name, "namespace": "default", "labels": labels},
         "spec": {
             "schedulerName": "dra-scheduler",
+            **zone_terms(labels),
             "resourceClaims": [{"name": key, "resourceClaimName": value} for key, value in claims.items()],
             "containers": [{"name": "main", "image": "example.com/app", "resources": resources, "ports": ports}],
         },

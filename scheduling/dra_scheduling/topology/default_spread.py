@@ -1,0 +1,77 @@
+"""The cluster's default spread constraints, for pods without their own that belong to a Service or a controller."""
+
+from collections.abc import Mapping
+from functools import lru_cache
+
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.pod_topology import DO_NOT_SCHEDULE, SCHEDULE_ANYWAY, TopologyArgs, TopologySpreadConstraint
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, SelectingObject, Service, StatefulSet
+from dra_scheduling.topology.pod_selectors import (
+    Conjunction,
+    PodSelector,
+    SelectorIndex,
+    conjunction,
+    equalities,
+    holds,
+    requirements_of,
+)
+from dra_scheduling.topology.pod_terms import KEPT_WORKLOADS, NO_TERMS, PodTerms, spread_terms
+from dra_scheduling.topology.term_faults import selector_faults
+
+SYSTEM_DEFAULTS = (
+    TopologySpreadConstraint(HOSTNAME_LABEL, SCHEDULE_ANYWAY, max_skew=3),
+    TopologySpreadConstraint(ZONE_LABEL, SCHEDULE_ANYWAY, max_skew=5),
+)
+CONTROLLERS: Mapping[tuple[str, str], type[SelectingObject]] = {
+    (KIND_OF[kind].api_versions[0], kind.__name__): kind for kind in (ReplicationController, ReplicaSet, StatefulSet)
+}
+
+
+class DefaultSpread:
+    """The selectors of Services and controllers. Source: kube-scheduler's `helper.DefaultSelector`."""
+
+    __slots__ = ("_constraints", "_selectors", "_services", "has_hard")
+
+    def __init__(self, args: TopologyArgs) -> None:
+        self._constraints = SYSTEM_DEFAULTS if args.default_constraints is None else args.default_constraints
+        self.has_hard = any(one.when_unsatisfiable == DO_NOT_SCHEDULE for one in self._constraints)
+        self._selectors: dict[tuple[type[SelectingObject], ObjectKey], Conjunction] = {}
+        self._services = SelectorIndex[ObjectKey]()
+
+    def put(self, kind: type[SelectingObject], key: ObjectKey, value: SelectingObject | None) -> bool:
+        """Store the selector of an object, or remove it; return whether it changed."""
+        before, now = self._selectors.pop((kind, key), ()), () if value is None else _selector_of(value)
+        if before and kind is Service:
+            self._services.remove(key)
+        if now:
+            self._selectors[kind, key] = now
+            if kind is Service:
+                self._services.add(key, PodSelector(now, (key.namespace,)))
+        return before != now
+
+    def terms_for(self, pod: Pod) -> PodTerms:
+        """Return the default constraints with the selector deduced for the pod; none if it belongs to nothing."""
+        if not self._selectors or not self._constraints:
+            return NO_TERMS
+        meta, owner = pod.metadata, pod.metadata.controller
+        services = (self._selectors[Service, key] for key in self._services.candidates(pod))
+        found = [one for selector in services if holds(selector, meta.labels) for one in selector]
+        if owner is not None and (kind := CONTROLLERS.get((owner.api_version, owner.kind))):
+            found += self._selectors.get((kind, ObjectKey(meta.namespace, owner.name)), ())
+        return _terms(self._constraints, meta.namespace, tuple(found)) if found else NO_TERMS
+
+
+@lru_cache(KEPT_WORKLOADS)
+def _terms(constraints: tuple[TopologySpreadConstraint, ...], namespace: str, requirements: Conjunction) -> PodTerms:
+    selector = PodSelector(conjunction(requirements), (namespace,))
+    return spread_terms((one, selector) for one in constraints)
+
+
+def _selector_of(value: SelectingObject) -> Conjunction:
+    selector = value.spec.selector
+    if isinstance(selector, dict):
+        return conjunction(equalities(selector))
+    return () if any(selector_faults("", selector)) else requirements_of(selector)

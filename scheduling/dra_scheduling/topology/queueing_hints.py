@@ -1,0 +1,76 @@
+"""Whether a change of a placed pod can help a pending one. The answer depends on the pods alone, not on any cache."""
+
+from collections.abc import Iterator
+
+import msgspec
+
+from dra_scheduling.topology.domain_counts import SelectedPods, add_to
+from dra_scheduling.topology.placed_pods import PlacedPod
+from dra_scheduling.topology.pod_selectors import NamespaceLabels, SelectorIndex
+from dra_scheduling.topology.pod_terms import PodTerms, terms_of
+
+ARRIVAL, DEPARTURE = 1, -1
+
+
+class PendingTerms(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
+    """The terms of a pending pod, and whether it may match its own required affinity."""
+
+    terms: PodTerms
+    is_self_affine: bool
+
+    def awaited(self) -> Iterator[tuple[int, SelectedPods]]:
+        """Yield the pods whose arrival or departure can open a domain for it."""
+        if self.terms.affinity:
+            peers = SelectedPods.of_affinity(*self.terms.affinity)
+            yield ARRIVAL, peers
+            if self.is_self_affine:
+                # Without its last peer it is the first pod again, and may start anywhere.
+                yield DEPARTURE, peers
+        for term in self.terms.anti_affinity:
+            yield DEPARTURE, SelectedPods.of_affinity(term)
+        for constraint in self.terms.hard_spread:
+            yield ARRIVAL, SelectedPods.of_spread(constraint)
+            yield DEPARTURE, SelectedPods.of_spread(constraint)
+
+
+class QueueingHints:
+    """The arrivals and departures that pending pods wait for."""
+
+    __slots__ = ("_awaited", "_indexes", "_namespaces", "_pending")
+
+    def __init__(self, namespaces: NamespaceLabels) -> None:
+        self._namespaces = namespaces
+        self._pending: dict[PendingTerms, int] = {}
+        self._awaited: dict[tuple[int, SelectedPods], int] = {}
+        self._indexes = {event: SelectorIndex[SelectedPods]() for event in (ARRIVAL, DEPARTURE)}
+
+    def count(self, pending: PendingTerms, change: int) -> None:
+        """Add a pending pod (`change` is 1) or remove it (-1)."""
+        first_or_last = max(change, 0)
+        if add_to(self._pending, pending, change) != first_or_last:
+            return
+        for event, pods in pending.awaited():
+            if add_to(self._awaited, (event, pods), change) != first_or_last:
+                continue
+            if change > 0:
+                self._indexes[event].add(pods, pods.selectors[0])
+            else:
+                self._indexes[event].remove(pods)
+
+    def may_help(self, before: PlacedPod | None, now: PlacedPod | None) -> bool:
+        """Whether this change of one pod can open a domain."""
+        stays = before is not None and now is not None and before.is_at(now)
+        if before is not None:
+            kept = terms_of(now.pod).anti_affinity if now is not None and stays else ()
+            if terms_of(before.pod).anti_affinity != kept or self._is_awaited(
+                DEPARTURE, before, now if stays else None
+            ):
+                return True
+        return now is not None and bool(self._awaited) and self._is_awaited(ARRIVAL, now, before if stays else None)
+
+    def _is_awaited(self, event: int, state: PlacedPod, other: PlacedPod | None) -> bool:
+        """Whether awaited pods include the pod in one state, but not in the other."""
+        return any(
+            pods.include(state.pod, self._namespaces) and not (other and pods.include(other.pod, self._namespaces))
+            for pods in self._indexes[event].candidates(state.pod)
+        )
