@@ -26,7 +26,7 @@ from dra_scheduling.model.persistent_volumes import (
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read_as, write, write_value
 
-T = TypeVar("T", bound=KubernetesObject)
+T = TypeVar("T", Pod, PersistentVolume, PersistentVolumeClaim)
 POD_SCHEDULED = "PodScheduled"
 UNREADABLE = "Unreadable"
 
