@@ -112,7 +112,8 @@ class DirectBind:
             await self._ports.sleep(ATTEMPTS.pause(failures))
             try:
                 end = self._take_in(await read_pod(self._ports.pods, self._pod.key))
-            except ApiError:
+            except ApiError as error:
+                self._ports.unsettled(f"{reason}; {error}")
                 continue
             if end is not None:
                 return end

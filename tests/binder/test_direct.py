@@ -117,7 +117,7 @@ async def test_a_binding_that_cannot_be_revoked_is_reported_until_it_can() -> No
     server = Server("late", *["refused"] * 6)
 
     assert isinstance(await server.run(), GiveUp)
-    assert len(server.unsettled) == 2
+    assert len(server.unsettled) == 4
 
 
 async def test_nothing_is_written_after_the_loss_of_the_lease() -> None:

@@ -125,3 +125,14 @@ def test_kubectl_renders(folder: Path, deployments: int) -> None:
 
     kinds = [document["kind"] for document in yaml.safe_load_all(rendered.stdout)]
     assert kinds.count("Deployment") == deployments
+
+
+@pytest.mark.skipif(shutil.which("kubectl") is None, reason="kubectl is not here")
+def test_the_bootstrap_replica_has_the_image_and_settings_of_the_other_schedulers() -> None:
+    command = ["kubectl", "kustomize", str(ROOT / "manifests/overlays/only-scheduler")]
+    rendered = yaml.safe_load_all(subprocess.run(command, capture_output=True, text=True, check=True).stdout)
+    pods = {name_of(one): one["spec"]["template"]["spec"] for one in rendered if one["kind"] == "Deployment"}
+    (usual,), (bootstrap,) = (pods[name]["containers"] for name in ("dra-scheduler", "dra-scheduler-bootstrap"))
+
+    assert bootstrap["image"] == usual["image"]
+    assert [one["name"] for one in usual["env"] if one not in bootstrap["env"]] == ["DRA_HTTP_ADDRESS"]

@@ -38,8 +38,9 @@ def daemon(node_name: str, **limits: str) -> Pod:
 def test_a_daemon_is_evaluated_on_its_own_node_only(cpu: str, kind: type) -> None:
     counting = CountingAffinity()
     cluster = Cluster(rules=tuple(counting if isinstance(rule, NodeAffinityRule) else rule for rule in RULES))
-    for value in (*(node(f"n{number}", allocatable={"cpu": "2"}) for number in range(20)), daemon("n7", cpu=cpu)):
-        cluster.apply(value)
+    for number in range(20):
+        cluster.apply(node(f"n{number}", allocatable={"cpu": "2"}))
+    cluster.apply(daemon("n7", cpu=cpu))
 
     (outcome,) = schedule(cluster, cluster.pending()).outcomes
 
