@@ -6,12 +6,13 @@ import uuid
 from collections.abc import Mapping
 from enum import Enum, StrEnum
 from pathlib import Path
-from typing import Annotated, Any, get_args, get_origin
+from typing import Annotated, Any, NewType, get_args, get_origin
 
 import msgspec
 from msgspec import Meta
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
+from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 
@@ -19,7 +20,7 @@ NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 DEFAULT_NAMESPACE = "dra-scheduler-system"
 AUTO = "auto"
 
-RENAMED: Mapping[str, str] = {}
+RENAMED: Mapping[str, str] = {"DRA_SCORE_PROFILE": "DRA_SCORING"}
 """Variables of earlier versions, and what stands in their place (empty: nothing does); they are refused."""
 
 
@@ -36,11 +37,8 @@ class Role(StrEnum):
     KWOK = "kwok"
 
 
-class ScoreProfile(StrEnum):
-    """Which of the nodes that take a pod gets it (`dra_scheduling.fit.score_profiles`)."""
-
-    PACK = "pack"
-    KUBE = "kube"
+ScoringText = NewType("ScoringText", str)
+"""A text that `scoring_named` accepts."""
 
 
 class NodeClaimsMode(StrEnum):
@@ -142,10 +140,14 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             3_600,
         ),
     ] = 30.0
-    score_profile: Annotated[
-        ScoreProfile,
-        _meta("Choice between nodes. pack: keep large pieces free; kube-scheduler: spread by its plugins and weights."),
-    ] = ScoreProfile.PACK
+    scoring: Annotated[
+        ScoringText,
+        _meta(
+            "Choice between nodes. pack: keep large pieces free; kube: kube-scheduler's scores. "
+            "Weights may follow: kube,NodeAffinity=5,ImageLocality=0.",
+            "pack or kube, then a comma list of RULE=WEIGHT",
+        ),
+    ] = ScoringText("pack")
     bind_requests: Annotated[
         BindRequestsMode,
         _meta(
@@ -291,6 +293,8 @@ def _plain(text: str, kind: Any) -> Any:  # noqa: ANN401  what `msgspec.convert`
     Raises `ValueError` where the library has an opinion of its own.
     """
     base = get_args(kind)[0]
+    if base is ScoringText:
+        scoring_named(text)
     if base is Features:
         return features_named(text)
     if get_origin(base) is frozenset:

@@ -5,9 +5,8 @@ import sys
 from collections.abc import Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
+from dra_scheduling.basics.scoring import scoring_named
 
-SCORE_PROFILES = ("pack", "kube")
-"""Named here, since nobody waits for the scheduler who asks for help."""
 SIMULATE_EXAMPLES = """\
 examples:
   dra simulate manifests/samples                   a folder, with everything in it
@@ -83,11 +82,12 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     _add_scheduler_names(simulate)
     _add_now(simulate, "that of the dump, or else just after the last object was created")
     simulate.add_argument(
-        "--score-profile",
+        "--scoring",
         dest="profile",
-        choices=SCORE_PROFILES,
-        default=SCORE_PROFILES[0],
-        help="how to choose between nodes (default: pack, as the operator's DRA_SCORE_PROFILE)",
+        type=_scoring,
+        metavar="PROFILE[,RULE=WEIGHT...]",
+        default="pack",
+        help="how to choose between nodes: pack or kube (default: pack, as the operator's DRA_SCORING)",
     )
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
     simulate.add_argument("--explain", metavar="POD", help="tell the whole story of one pod (NAME or NAMESPACE/NAME)")
@@ -226,6 +226,14 @@ def _moment(text: str) -> str:
     if not found:
         raise argparse.ArgumentTypeError(f"{EXPECTED_TIME}, got {text!r}")
     return found
+
+
+def _scoring(text: str) -> str:
+    try:
+        scoring_named(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from error
+    return text
 
 
 def _features(text: str) -> Features:

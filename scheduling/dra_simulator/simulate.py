@@ -7,7 +7,7 @@ import msgspec
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.score_profiles import PACK, PROFILES
+from dra_scheduling.fit.score_profiles import PACK, profile_named
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -64,7 +64,7 @@ def simulate(
 ) -> Simulation:
     """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
 
-    `profile` names what makes a node the best, one of `PROFILES`.
+    `profile` is a score profile, as `scoring_named` reads it.
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
@@ -95,7 +95,7 @@ def cluster_of(
     world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
 ) -> Cluster:
     """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
-    cluster = Cluster(world.scheduler_names, features=features, profile=PROFILES[profile])
+    cluster = Cluster(world.scheduler_names, features=features, profile=profile_named(profile))
     for value in _objects(world, whose):
         cluster.apply(value)
     return cluster

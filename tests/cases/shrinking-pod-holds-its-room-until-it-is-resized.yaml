@@ -2,7 +2,7 @@ apiVersion: cases.dra-scheduler.dev/v1
 kind: Case
 shows: a pod that is being resized from 7 cpus to 2 still holds 7
 pending:
-  late: {message: "Insufficient cpu, needs 3 (1 free at most)"}
+  web: {message: "Insufficient cpu, needs 3 (1 free at most)"}
 ---
 apiVersion: v1
 kind: Node
@@ -26,7 +26,7 @@ status:
 ---
 apiVersion: v1
 kind: Pod
-metadata: {name: late}
+metadata: {name: web}
 spec:
   schedulerName: dra-scheduler
   containers:

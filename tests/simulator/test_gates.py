@@ -39,7 +39,11 @@ def test_claims_are_checked_with_the_same_features() -> None:
 @pytest.mark.parametrize("words", [("simulate", WORLD), ("check", WORLD), ("explain", "pod", "p")], ids=lambda w: w[0])
 @pytest.mark.parametrize(
     ("gates", "problem"),
-    [("DRAMagic=true", "unknown feature gate DRAMagic"), ("DRAAdminAccess", "expected a comma list of GATE=true")],
+    [
+        ("DRAMagic=true", "unknown feature gate DRAMagic"),
+        ("DRAWorkloadResourceClaims=true", "feature gate DRAWorkloadResourceClaims is always off"),
+        ("DRAAdminAccess", "expected a comma list of GATE=true"),
+    ],
 )
 def test_a_gate_that_cannot_be_switched_is_bad_input(words: tuple[str, ...], gates: str, problem: str) -> None:
     ended = dra(*words, "--feature-gates", gates)

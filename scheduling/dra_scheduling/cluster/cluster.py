@@ -40,6 +40,7 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
@@ -82,7 +83,8 @@ class Cluster:
         self.volumes = VolumeBook(self.changes)
         self.topology = ClusterTopology(self.journal, topology_args)
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
-        self._rulebook = Rulebook(rules, RuleView(self.topology, self.volumes), profile)
+        self._images = NodeImages(self.changes)
+        self._rulebook = Rulebook(rules, RuleView(self.topology, self.volumes, self._images), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.inventory = Inventory(features, node_class_groups)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
@@ -204,6 +206,7 @@ class Cluster:
         return in_scheduling_order(pod for pod in self.placements.pods.values() if self.is_pending(pod))
 
     def _apply_node(self, node: Node) -> ClusterEvent:
+        self._images.apply(node)
         state = self.nodes.get(node.name)
         if state is None or state.node.spec.provider_id != node.spec.provider_id:
             if state is not None:
@@ -228,6 +231,7 @@ class Cluster:
         if state is not None:
             self._leave_machine(state.node)
             self.placements.let_go(key.name)
+            self._images.remove(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
             change = self.volumes.set_node(key.name, None)

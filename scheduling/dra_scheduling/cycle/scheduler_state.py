@@ -12,7 +12,7 @@ from dra_scheduling.cycle.provision import ProvisionState
 from dra_scheduling.devices.ledger import Charge, Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
-from dra_scheduling.fit.score_profiles import PACK, PROFILES
+from dra_scheduling.fit.score_profiles import PACK, profile_named
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -27,7 +27,7 @@ CYCLE_PODS = 100
 class SchedulerSettings(Value, frozen=True, kw_only=True):
     """What a scheduler is made with.
 
-    At most `cycle_pods` are decided in one call. `profile` names what makes a node the best, one of `PROFILES`. Nodes
+    At most `cycle_pods` are decided in one call. `profile` is a score profile, as `scoring_named` reads it. Nodes
     are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
     Both wait `republish_seconds` for the slices that a Ready node has lost.
     """
@@ -51,7 +51,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             self.node_class_groups,
             cooldown,
             rules=rules,
-            profile=PROFILES[self.profile],
+            profile=profile_named(self.profile),
             topology_args=self.topology_args,
         )
 

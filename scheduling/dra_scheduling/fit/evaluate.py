@@ -13,6 +13,7 @@ from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices, NodeH
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.ranking import Fit, Refused, Unknown, Verdict
+from dra_scheduling.fit.rule import Check
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
 from dra_scheduling.fit.score_terms import FeasibleNode, has_devices
 from dra_scheduling.state.change_log import ChangeLog
@@ -74,8 +75,8 @@ class Evaluator:
             return None
         pod_class = self._pod_class
         checks = pod_class.checks if state.is_guarded else pod_class.plain_checks
-        if checks and (refusal := first_refusal(checks, state)) is not None:
-            return Refused(refusal)
+        if checks and (refused := self._filter(checks, state)) is not None:
+            return refused
         signature = state.signature
         need = self._needs.get(signature) or self._check_room(state, signature)
         if type(need) is Refused:
@@ -101,6 +102,19 @@ class Evaluator:
             if len(self._verdicts) < KEPT_SIGNATURES:
                 self._verdicts[kind] = verdict
         return verdict
+
+    def _filter(self, checks: tuple[Check, ...], state: NodeState) -> Refused | None:
+        """Return the first refusal in kube-scheduler's order, if any of these checks refuses the node."""
+        for rule, prepared in checks:
+            refusal = rule.filter(prepared, state)
+            if refusal is None:
+                continue
+            if rule.follows_room:
+                need = self._needs.get(state.signature) or self._check_room(state, state.signature)
+                if type(need) is Refused:
+                    return need
+            return Refused(refusal)
+        return None
 
     def _check_room(self, state: NodeState, signature: NodeSignature) -> ExtendedNeed | Refused:
         host = self._host.visit(state)

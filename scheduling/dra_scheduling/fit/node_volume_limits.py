@@ -55,6 +55,7 @@ class NodeVolumeLimits(Rule[WantedAttachments]):
     """Keeps pods off nodes that cannot attach their volumes. Unusable claims are left to VolumeBinding."""
 
     name: ClassVar[str] = "NodeVolumeLimits"
+    follows_room: ClassVar[bool] = True
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:

@@ -4,7 +4,7 @@ A pod class is everything of a pod that a node's verdict depends on. Two pods wh
 have the same pod class as long as neither claim is allocated.
 
 What tells classes apart is what rules read (`Rule.signature`) and their claims. Three pods ask for one cpu; the third
-tolerates a taint. Names, labels that no rule reads and the images of containers make no difference:
+tolerates a taint. Names, labels that no rule reads and images that no node has make no difference:
 
 >>> from dra_scheduling.allocation.pod_claims import ResolvedClaims
 >>> from dra_scheduling.model.pods import Pod
@@ -143,7 +143,11 @@ class PodClass:
         found.checks += checks
         found.plain_checks += checks
         found.refusal = local.refusal or refusal
-        found.domain_scores = {rule.name: score for rule in rules if (score := rule.domain_score(found, view))}
+        weights = local.profile.weights
+        scoring = (rule for rule in rules if weights.get(rule.name, 1))
+        found.domain_scores = {rule.name: score for rule in scoring if (score := rule.domain_score(found, view))}
+        for name, one in found.domain_scores.items():
+            one.weight = weights.get(name, one.weight)
         domains, scores = [one for check in checks for one in check.domains], found.domain_scores.values()
         if domains or scores:
             found.ranking = DomainRanking(local.ordered, view.topology.nodes, local.profile, domains, scores)

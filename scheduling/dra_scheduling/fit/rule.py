@@ -21,6 +21,7 @@ from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort
+from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.domains import Domains, DomainScore
 from dra_scheduling.volumes.volume_book import VolumeBook
@@ -58,10 +59,11 @@ class Wanted(Protocol):
 
 
 class RuleView(NamedTuple):
-    """What rules read of the cluster besides the host: where pods are, and the storage objects."""
+    """What rules read of the cluster besides the host: where pods are, the storage objects, and pulled images."""
 
     topology: ClusterTopology
     volumes: VolumeBook
+    images: NodeImages
 
 
 class Rule(Generic[Prepared]):
@@ -76,6 +78,9 @@ class Rule(Generic[Prepared]):
 
     monotone: ClassVar[bool] = True
     """Whether a pod more never makes it take a host that it refused: then a plan need not ask such a host again."""
+
+    follows_room: ClassVar[bool] = False
+    """Whether kube-scheduler runs it after NodeResourcesFit, so that a full node gives that reason instead."""
 
     is_of_instance_type: ClassVar[bool] = False
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""

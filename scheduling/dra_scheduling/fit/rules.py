@@ -13,6 +13,7 @@ from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
 from dra_scheduling.fit.host import Host, ResourceHost
+from dra_scheduling.fit.image_locality import ImageLocality
 from dra_scheduling.fit.inter_pod_affinity import InterPodAffinity
 from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
 from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
@@ -34,6 +35,7 @@ from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.host_ports import HostPort
+from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 
@@ -62,6 +64,7 @@ RULES: tuple[Rule[Any], ...] = (
     DynamicResources(),
     NodeAllocatableResources(),
     NodeDeclaredFeatures(),
+    ImageLocality(),
 )
 """All rules, in kube-scheduler's order, except that those about room and devices come last."""
 
@@ -95,7 +98,7 @@ class BareNode(msgspec.Struct):
 def empty_view() -> RuleView:
     """Return the view of a cluster without nodes and pods."""
     changes = ChangeLog()
-    return RuleView(ClusterTopology(changes.journal), VolumeBook(changes))
+    return RuleView(ClusterTopology(changes.journal), VolumeBook(changes), NodeImages(changes))
 
 
 EMPTY_VIEW = empty_view()

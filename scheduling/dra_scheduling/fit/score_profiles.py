@@ -9,7 +9,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple, Protocol, TypeVar
 
 import msgspec
+from msgspec.structs import replace
 
+from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.fit.score_terms import (
     MOST,
     FeasibleNode,
@@ -50,6 +52,8 @@ class RuleScore(msgspec.Struct, frozen=True, kw_only=True):
     count: Term
     weight: int
     normalization: Normalization | None = Normalization()
+    is_default: bool = False
+    """Whether pods get it without stating a preference. In tiers, it then counts less than the packing of devices."""
 
     def as_tier(self) -> Term:
         """Return the count as a term whose smallest value is the best."""
@@ -82,6 +86,10 @@ class Profile(Protocol):
     @property
     def name(self) -> str:
         """What people call it."""
+
+    @property
+    def weights(self) -> Mapping[str, int]:
+        """The weights that the user has set, by rule; 0 switches a score off. `with_scores` applies them."""
 
     def score(self, node: FeasibleNode) -> Score:
         """Return what is kept of a node, whatever other nodes there are."""
@@ -129,12 +137,15 @@ class Tiers(msgspec.Struct, frozen=True):
     """How many of the terms outweigh the scores of rules."""
     after_defaults: int = 0
     """How many of the terms count less than the cluster's default spread."""
+    weights: Mapping[str, int] = {}
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
         """Return the profile with one more tier for each score."""
-        terms = list(self.terms.items())
-        terms[self.before_rules : self.before_rules] = [(name, score.as_tier()) for name, score in scores.items()]
-        return Tiers(self.name, dict(terms), self.before_rules + len(scores), self.after_defaults)
+        own = [(name, score.as_tier()) for name, score in scores.items() if not score.is_default]
+        defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
+        groups = self.with_tiers([[term] for term in self.terms.items()], own, defaults)
+        terms = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
+        return Tiers(self.name, terms, self.before_rules + len(own), self.after_defaults + len(defaults), self.weights)
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
         """Return the key with two more tiers: one behind the scores of rules, and one for the default spread."""
@@ -169,6 +180,7 @@ class Weights(msgspec.Struct, frozen=True):
 
     name: str
     terms: tuple[WeightedTerm, ...]
+    weights: Mapping[str, int] = {}
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Weights":
         """Return the profile with one more normalized term for each score."""
@@ -176,7 +188,8 @@ class Weights(msgspec.Struct, frozen=True):
             WeightedTerm(plugin=name, weight=score.weight, term=score.count, normalization=score.normalization)
             for name, score in scores.items()
         )
-        return Weights(self.name, (*added, *self.terms))
+        terms = (replace(one, weight=self.weights.get(one.plugin, one.weight)) for one in (*added, *self.terms))
+        return replace(self, terms=tuple(terms))
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
         """Return minus the sum, the points included."""
@@ -260,5 +273,15 @@ KUBE_SCHEDULER = Weights(
         WeightedTerm(plugin="NodeResourcesBalancedAllocation", weight=1, term=balanced_allocation),
     ),
 )
-"""Pods are spread as kube-scheduler's default profile spreads them, by the plugins that there are here."""
-PROFILES: Mapping[str, Profile] = {one.name: one for one in (PACK, KUBE_SCHEDULER)}
+"""Pods are spread as kube-scheduler's default profile spreads them."""
+PROFILES: Mapping[str, Tiers | Weights] = {PACK.name: PACK, KUBE_SCHEDULER.name: KUBE_SCHEDULER}
+
+
+def profile_named(text: str) -> Profile:
+    """Return the profile for a setting such as `kube,ImageLocality=0`. Raises ValueError as `scoring_named` does."""
+    name, weights = scoring_named(text)
+    return replace(PROFILES[name], weights=weights)
+
+
+def _switched_off(_: FeasibleNode) -> int:
+    return 0

@@ -42,6 +42,7 @@ class VolumeBindingRule(Rule[VolumeDemand]):
     """Keeps pods off nodes where one of their PersistentVolumeClaims cannot have a volume."""
 
     name: ClassVar[str] = "VolumeBinding"
+    follows_room: ClassVar[bool] = True
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:
@@ -79,7 +80,9 @@ class VolumeBindingRule(Rule[VolumeDemand]):
             return None
         if not (demand.offers or demand.epochs or any(claim.reserved for claim in demand.claims.delayed)):
             return None
-        return RuleScore(count=lambda node: _score(demand.match(node.state.node)), weight=1, normalization=None)
+        return RuleScore(
+            count=lambda node: _score(demand.match(node.state.node)), weight=1, normalization=None, is_default=True
+        )
 
 
 def _demand(book: VolumeBook, pod: Pod) -> VolumeDemand | Refusal | None:

@@ -35,6 +35,7 @@ class VolumeRestrictions(Rule[WantedDisks]):
     """Keeps pods from volumes that only one pod can have. Missing claims are left to VolumeBinding."""
 
     name: ClassVar[str] = "VolumeRestrictions"
+    follows_room: ClassVar[bool] = True
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:

@@ -33,6 +33,7 @@ class VolumeZone(Rule[list[ZoneLabel]]):
     """Keeps pods off nodes in other zones than their volumes. Unusable claims are left to VolumeBinding."""
 
     name: ClassVar[str] = "VolumeZone"
+    follows_room: ClassVar[bool] = True
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:

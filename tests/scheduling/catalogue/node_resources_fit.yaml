@@ -97,3 +97,16 @@ cases:
 - name: a pod larger than every node does not wake when others leave
   pod: {cpu: 11}
   then: [{pods: {old: null}, wakes: false}]
+- name: a node reports its first refusal in kube-scheduler's order
+  nodes: {a: {closed: true, taints: ["t:NoSchedule"], cpu: 1, labels: {zone: z1}}}
+  pods: {old: {runs: a, ports: [80], labels: {app: old}}}
+  pvcs: {data: {pv: disk}}
+  pvs: {disk: {claim: data, labels: {topology.kubernetes.io/zone: z2}}}
+  pod: {cpu: 2, ports: [80], selector: {disk: ssd}, volumes: [data], anti: [{by: host, of: {app: old}}]}
+  reasons: {NodeUnschedulable: 1}
+  then:
+  - {nodes: {a: {closed: false}}, reasons: {UntoleratedTaint: 1}}
+  - {nodes: {a: {taints: []}}, reasons: {NodeSelectorMismatch: 1}}
+  - {nodes: {a: {labels: {disk: ssd}}}, reasons: {HostPortTaken: 1}}
+  - {pod: {ports: []}, reasons: {InsufficientResource: 1}}
+  - {nodes: {a: {cpu: 2}}, reasons: {VolumeZoneConflict: 1}}

@@ -2,14 +2,16 @@
 
 import msgspec
 
+from dra_builders import worlds
 from dra_builders.values import claim, container, driver_class, pod, request
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.volume_sources import Volume
+from dra_scheduling.wire import read_as
 
 
 def with_volume(item: Pod, name: str) -> Pod:
@@ -68,3 +70,33 @@ def test_shapes_that_hold_too_much_together_are_forgotten_but_for_the_last_ones(
     assert pod_class(world, wanting(KEPT_CLASSES + 1)) is made[-1]
     assert pod_class(world, wanting(2)) is made[1]
     assert pod_class(world, wanting(1)) is not made[0]
+
+
+def with_image(image: str) -> Pod:
+    return read_as(Pod, next(worlds.pod("p", {"container": {"image": image}})))
+
+
+def node_with(name: str, sizes: dict[str, int]) -> Node:
+    images = [{"names": [image], "sizeBytes": size} for image, size in sizes.items()]
+    return read_as(Node, {"metadata": {"name": name}, "status": {"images": images}})
+
+
+def test_only_images_that_change_a_score_tell_pods_apart() -> None:
+    world = Cluster()
+    world.apply(node_with("n1", {"tiny:1": 10**6, "large:1": 10**9}))
+    unknown, tiny, large = (pod_class(world, with_image(name)) for name in ("new:1", "tiny:1", "large:1"))
+
+    assert unknown is tiny
+    assert unknown is not large
+
+
+def test_an_image_that_spreads_over_many_nodes_makes_one_class_for_each_score() -> None:
+    world = Cluster()
+    for number in range(200):
+        world.apply(node_with(f"n{number}", {}))
+    seen = set()
+    for number in range(199):
+        world.apply(node_with(f"n{number}", {"app:1": 100 * 2**20}))
+        seen.add(pod_class(world, with_image("app:1")))
+
+    assert len(seen) == 8

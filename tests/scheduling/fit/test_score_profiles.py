@@ -9,15 +9,19 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import container, node, pod
-from dra_operator.settings import ScoreProfile
+from dra_cases.catalogue import entries
+from dra_cases.command import dra
+from dra_operator.settings import Settings, SettingsError
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.scoring import SCORED_RULES
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.plugin_results import node_scores
+from dra_scheduling.cluster.pod_refusals import class_of
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.node_affinity import preferred_weight
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.rules import Rulebook
-from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK, PROFILES, Tiers, Weights
+from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK, PROFILES, Profile, Tiers, Weights
 from dra_scheduling.fit.score_terms import FeasibleNode, balanced_allocation, least_allocated
 from dra_scheduling.fit.taint_toleration import avoided_taints
 from dra_scheduling.model.ids import ObjectKey
@@ -29,7 +33,7 @@ from dra_scheduling.model.node_selectors import (
 )
 from dra_scheduling.model.pods import Affinity, NodeAffinity, Pod
 from dra_scheduling.state.assignments import Assignment
-from dra_simulator.arguments import SCORE_PROFILES
+from dra_scheduling.wire import read
 
 PAGE = (Path(__file__).parents[3] / "docs/scheduling.md").read_text()
 
@@ -172,19 +176,47 @@ def _assigned(cluster: Cluster, pods: Iterable[Pod]) -> list[Assignment]:
     return [one for one in schedule(cluster, pods).outcomes if isinstance(one, Assignment)]
 
 
-def test_the_page_has_every_term_of_every_profile_with_its_weight() -> None:
-    weighted, packed = (
-        PodClass(_preferring("p", 1), ResolvedClaims(), (), rulebook=Rulebook(profile=one)).profile
-        for one in (KUBE_SCHEDULER, PACK)
-    )
-    assert isinstance(weighted, Weights)
-    assert isinstance(packed, Tiers)
-    rows = re.findall(r"^\| `(\w+)` \| ([^|]*) \| ([^|]*) \| (\d) \|", PAGE, re.MULTILINE)
-
-    assert [(name, int(weight)) for name, _, _, weight in rows] == [(one.plugin, one.weight) for one in weighted.terms]
-    tiers = re.findall(r"^\| (\d) \| `(\w+)` \|", PAGE, re.MULTILINE)
-    assert tiers == [(str(number), name) for number, name in enumerate(packed.terms, 1)]
+def _with_every_score(profile: Profile) -> tuple[Cluster, PodClass]:
+    (entry,) = (one for one in entries() if one.name == "all scores at once")
+    cluster = Cluster(profile=profile)
+    for raw in entry.steps[0].objects:
+        cluster.apply(read(raw))
+    pod_class = class_of(cluster, cluster.pending()[0], ResolvedClaims())
+    assert isinstance(pod_class, PodClass)
+    return cluster, pod_class
 
 
-def test_operator_and_simulator_know_every_profile() -> None:
-    assert tuple(PROFILES) == SCORE_PROFILES == tuple(one.value for one in ScoreProfile)
+def test_the_page_and_the_setting_know_every_weight() -> None:
+    _, pod_class = _with_every_score(KUBE_SCHEDULER)
+    assert isinstance(pod_class.profile, Weights)
+    weights = {one.plugin: one.weight for one in pod_class.profile.terms}
+    weights |= {name: one.weight for name, one in pod_class.domain_scores.items()}
+    rows = re.findall(r"^\| `(\w+)` \| [^|]* \| [^|]* \| (\d) \|", PAGE, re.MULTILINE)
+
+    assert {name: int(weight) for name, weight in rows} == weights
+    assert set(SCORED_RULES["kube"]) == set(weights)
+
+
+def test_the_page_and_the_setting_know_every_tier() -> None:
+    cluster, pod_class = _with_every_score(PACK)
+    assert isinstance(pod_class.profile, Tiers)
+    rows = re.findall(r"^\| (\d+) \| `(\w+)` \|", PAGE, re.MULTILINE)
+
+    assert rows == [(str(at), name) for at, name in enumerate(node_scores(cluster, pod_class)["a"].by_plugin, 1)]
+    assert set(SCORED_RULES["pack"]) == {*pod_class.profile.terms, *pod_class.domain_scores}
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ("spread", "expected pack or kube"),
+        ("kube,FreeDevices=1", "unknown rule FreeDevices"),
+        ("kube,NodeAffinity=-1", "from 0 to 100"),
+        ("kube,NodeAffinity=101", "from 0 to 100"),
+        ("pack,NodeAffinity=2", "pack has tiers"),
+    ],
+)
+def test_operator_and_simulator_refuse_a_scoring_that_cannot_be(text: str, problem: str) -> None:
+    with pytest.raises(SettingsError, match=problem):
+        Settings.from_environment({"DRA_SCORING": text})
+    assert problem in dra("simulate", "-", "--scoring", text).err

@@ -28,6 +28,7 @@ class Step(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     scores: dict[str, int] | None = None
     totals: dict[str, int] | None = None
     chooses: str = ""
+    reasons: dict[str, int] | None = None
     wakes: bool | None = None
 
     @property

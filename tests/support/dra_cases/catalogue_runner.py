@@ -115,6 +115,9 @@ def _of_score(cluster: Cluster, pod: Pod, pod_class: PodClass, plugin: str, step
         yield from _unequal("totals", {node: one.total for node, one in scores.items()}, step.totals)
     (outcome,) = schedule(cluster, [pod]).outcomes
     cluster.forget(pod.metadata.uid)
+    if step.reasons is not None:
+        reasons = () if isinstance(outcome, Assignment) else outcome.reasons
+        yield from _unequal("reasons", {one.reason: one.nodes for one in reasons}, step.reasons)
     chosen = outcome.node if isinstance(outcome, Assignment) else None
     yield from _unequal("chooses", chosen, step.chooses or next(iter(scores), None))
 

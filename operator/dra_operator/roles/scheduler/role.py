@@ -246,7 +246,7 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
         cooldown_seconds=settings.cooldown_seconds,
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
-        profile=settings.score_profile.value,
+        profile=settings.scoring,
         plan=plans if settings.nodeclaims in {NodeClaimsMode.OWN, NodeClaimsMode.PLAN} else None,
         disruption_seconds=settings.disruption_interval_seconds if removes_nodes else None,
     )

@@ -1,0 +1,47 @@
+"""The setting that chooses a score profile and the weights of its rules, such as `kube,ImageLocality=0`."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+MOST_WEIGHT = 100
+_IN_BOTH = (
+    "TaintToleration",
+    "NodeAffinity",
+    "PodTopologySpread",
+    "InterPodAffinity",
+    "DynamicResources",
+    "VolumeBinding",
+    "ImageLocality",
+    "NodeResourcesFit",
+)
+SCORED_RULES: Mapping[str, tuple[str, ...]] = {
+    "pack": (*_IN_BOTH, "DeviceNodes", "FreeDevices"),
+    "kube": (*_IN_BOTH, "NodeResourcesBalancedAllocation"),
+}
+"""By profile. They are named here so that a command line can be checked without loading the scheduler."""
+
+
+class Scoring(NamedTuple):
+    """The name of a profile, and the weights that replace its own; 0 switches a score off."""
+
+    profile: str
+    weights: Mapping[str, int]
+
+
+def scoring_named(text: str) -> Scoring:
+    """Return what a profile's name with an optional comma list of RULE=WEIGHT means. Raises ValueError."""
+    first, *entries = map(str.strip, text.split(","))
+    profile = first.lower()
+    if profile not in SCORED_RULES:
+        raise ValueError(f"expected {' or '.join(SCORED_RULES)} first, got {first}")
+    weights: dict[str, int] = {}
+    for entry in filter(None, entries):
+        rule, _, weight = entry.partition("=")
+        if rule not in SCORED_RULES[profile]:
+            raise ValueError(f"unknown rule {rule}, expected one of {', '.join(sorted(SCORED_RULES[profile]))}")
+        if not weight.isdecimal() or int(weight) > MOST_WEIGHT:
+            raise ValueError(f"expected a weight from 0 to {MOST_WEIGHT}, got {entry}")
+        if profile == "pack" and int(weight):
+            raise ValueError(f"pack has tiers instead of weights: expected {rule}=0, or the profile kube")
+        weights[rule] = int(weight)
+    return Scoring(profile, weights)
