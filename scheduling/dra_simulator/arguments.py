@@ -10,7 +10,7 @@ from dra_scheduling.basics.scoring import scoring_named
 SIMULATE_EXAMPLES = """\
 examples:
   dra simulate manifests/samples                   a folder, with everything in it
-  kubectl get nodes,namespaces,pods,resourceclaims,resourceclaimtemplates,resourceslices,deviceclasses -A -o yaml \\
+  kubectl get no,ns,po,pv,pvc,sc,resourceclaims,resourceclaimtemplates,resourceslices,deviceclasses -A -o yaml \\
     | dra simulate -
   dra dump > cluster.yaml && dra simulate cluster.yaml new-job.yaml --explain new-job-0
   dra simulate world.yaml -o json --fail-on-pending
@@ -96,7 +96,8 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     simulate.add_argument(
         "--launch",
         action="store_true",
-        help="simulate launching the planned NodeClaims, then reschedule until the result is stable",
+        help="simulate launching the planned NodeClaims and provisioning Immediate volumes, "
+        "then reschedule until the result is stable",
     )
     simulate.add_argument(
         "--without-node",
@@ -111,8 +112,8 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
 def _add_check(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     check = commands.add_parser(
         "check",
-        help="say what is wrong or suspicious in DRA objects",
-        description="Says what is wrong or suspicious in DeviceClasses, claims, templates, slices and pods.",
+        help="say what is wrong or suspicious in manifests",
+        description="Says what is wrong or suspicious in DeviceClasses, claims, templates, slices, storage and pods.",
         epilog=CHECK_EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )

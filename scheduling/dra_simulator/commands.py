@@ -46,6 +46,8 @@ def run_simulate(arguments: argparse.Namespace) -> int:
         simulation = simulate(world, whose, watchers, arguments.features, nodes, arguments.profile)
     result = result_of(simulation)
     blocks = simulation_blocks(simulation)
+    if volumes := simulation.volumes:
+        result["volumes"] = msgspec.to_builtins(volumes)
     is_stuck = bool(simulation.pending)
     if arguments.without_node:
         before = cluster_of(world, whose, arguments.features, arguments.profile)

@@ -1,10 +1,11 @@
 """Manifests to the objects of a cluster: what a server and its controllers would add is added.
 
-Names, uids, namespaces and times; nodes as kubelets register them; priorities; pods of workloads; claims of templates.
+Names, uids, namespaces and times; nodes as kubelets register them; priorities; pods of workloads; claims of templates;
+volumes that are bound without a scheduler.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from enum import Enum, auto
 from typing import NamedTuple, TypeVar
@@ -16,7 +17,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.workloads import SelectingObject
+from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -35,14 +36,18 @@ from dra_simulator.load import Loaded, Manifest
 from dra_simulator.problems import InputProblem
 from dra_simulator.replicas import PodMaker, Workload, workload_of
 from dra_simulator.schema import fields_that_do_not_exist
+from dra_simulator.storage.claim_templates import VolumeTemplates, claims_for, ephemeral_templates
+from dra_simulator.storage.volume_controller import with_claims_bound, with_default_mode
 from dra_simulator.templates import ClaimMaker
 
 NO_OBJECT = "documents that are no objects"
+CONTROLLERS = (DaemonSet, ReplicaSet, ReplicationController, StatefulSet)
+"""The kinds that the scheduler reads and that also create pods."""
 K = TypeVar("K", bound=KubernetesObject)
 
 
 class Kept(Enum):
-    """Which objects of an input make up its world: all of them, to be looked at, or those that a server would store."""
+    """Which objects of an input make up its world: all of them, as written, or as a server would store them."""
 
     EVERYTHING = auto()
     STORABLE = auto()
@@ -137,6 +142,7 @@ class _Reader:
         "stored_anyway",
         "unknown",
         "values",
+        "volume_templates",
         "workloads",
     )
 
@@ -151,6 +157,7 @@ class _Reader:
         self.stored_anyway: list[InputProblem] = []
         self.unknown: list[UnknownField] = []
         self.values: list[KubernetesObject] = []
+        self.volume_templates: dict[ObjectKey, VolumeTemplates] = {}
         self.workloads: list[Workload] = []
         self.policies = Policies()
 
@@ -180,18 +187,23 @@ class _Reader:
             self._sort_unknown(manifest, str(error))
         else:
             if self._is_new(subject_of(value), manifest):
-                faults = self._faults(value, raw)
-                name = str(subject_of(value))
-                noted = self.stored_anyway if value.metadata.uid else self.problems
-                noted += (InputProblem(manifest.file, name, *fault) for fault in faults)
-                if not faults or self._kept is Kept.EVERYTHING:
-                    self.values.append(value)
-                for fault in (*unknown_fields_of(raw), *fields_that_do_not_exist(raw)):
-                    self.unknown.append(UnknownField(subject_of(value), *fault))
-                # Of the kinds that are read, the only one whose pods a controller creates.
-                workload = workload_of(manifest.raw) if isinstance(value, DaemonSet | SelectingObject) else None
-                if workload is not None:
-                    self.workloads.append(workload)
+                self._keep(value, raw, manifest.file)
+
+    def _keep(self, value: KubernetesObject, raw: Mapping[str, object], file: str) -> None:
+        subject = subject_of(value)
+        if isinstance(value, Pod) and any(volume.ephemeral for volume in value.spec.volumes):
+            self.volume_templates[value.key] = ephemeral_templates(raw.get("spec"), str(subject), "$.spec")
+        faults = self._faults(value, raw)
+        noted = self.stored_anyway if value.metadata.uid else self.problems
+        noted += (InputProblem(file, str(subject), *fault) for fault in faults)
+        self.unknown += (
+            UnknownField(subject, *one) for one in (*unknown_fields_of(raw), *fields_that_do_not_exist(raw))
+        )
+        if faults and self._kept is Kept.STORABLE:
+            return
+        self.values.append(with_default_mode(value) if self._kept is Kept.STORABLE else value)
+        if isinstance(value, CONTROLLERS) and (workload := workload_of(raw)) is not None:
+            self.workloads.append(workload)
 
     def _faults(self, value: KubernetesObject, raw: Mapping[str, object]) -> tuple[WireFault, ...]:
         """Return what a server would refuse. What has a UID was stored by one, whatever another one would say."""
@@ -230,15 +242,25 @@ def _with_controllers(reader: _Reader) -> Iterator[KubernetesObject]:
     now = time_after(reader.values)
     given = [created(value, now) for value in reader.values]
     pods = [pod for one in given if isinstance(one, Pod) for pod in _admitted(reader, one)]
-    made = _pods_of_workloads(reader, pods, given)
+    nodes = (value for value in given if isinstance(value, Node))
+    controllers = PodMaker(reader.workloads, pods, nodes, reader.scheduler_names)
+    made = _pods_of_workloads(reader, controllers)
     pods += [pod for one in made for pod in _admitted(reader, created(one, now))]
-    given = [with_uid(value) for value in given if not isinstance(value, Pod)]
+    pods = sorted(map(with_uid, pods), key=key_of)
+    templates = reader.volume_templates | controllers.volume_templates
+    claims = (claim for pod in pods if (own := templates.get(pod.key)) for claim in claims_for(pod, own))
+    given = [
+        *(value for value in given if not isinstance(value, Pod)),
+        *(value for value in controllers.replica_sets if subject_of(value) not in reader.files),
+        *(value for value in claims if subject_of(value) not in reader.files),
+    ]
+    given = [with_uid(value) for value in with_claims_bound(given)]
     given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
     maker = ClaimMaker(
         {value.key: value for value in given if isinstance(value, ResourceClaim)},
         {key_of(value): value for value in given if isinstance(value, ResourceClaimTemplate)},
     )
-    yield from (maker.serve(with_uid(pod)) for pod in sorted(pods, key=key_of))
+    yield from map(maker.serve, pods)
     yield from maker.claims.values()
     yield from (value for value in given if not isinstance(value, ResourceClaim))
 
@@ -252,10 +274,7 @@ def _admitted(reader: _Reader, pod: Pod) -> Iterator[Pod]:
     reader.problems += (InputProblem(reader.files[subject], str(subject), *fault) for fault in faults)
 
 
-def _pods_of_workloads(reader: _Reader, pods: Iterable[Pod], given: Iterable[KubernetesObject]) -> list[Pod]:
-    maker = PodMaker(
-        reader.workloads, pods, (value for value in given if isinstance(value, Node)), reader.scheduler_names
-    )
+def _pods_of_workloads(reader: _Reader, maker: PodMaker) -> list[Pod]:
     made: list[Pod] = []
     for workload in sorted(reader.workloads, key=lambda workload: (workload.kind, workload.key)):
         file = reader.files[ManifestSubject(workload.kind, workload.key)]

@@ -8,25 +8,15 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.load import Manifest
 from dra_simulator.problems import InputProblem, UnusableInputError
 
-CLUSTER_SCOPED = frozenset(
-    {
-        "DeviceClass",
-        "DeviceTaintRule",
-        "InstanceType",
-        "Namespace",
-        "Node",
-        "NodeClaim",
-        "NodePool",
-        "PriorityClass",
-        "ResourceSlice",
-    }
-)
+CLUSTER_SCOPED = frozenset({"PriorityClass", *(kind.name for kind in REGISTRY if not kind.is_namespaced)})
 NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10
@@ -80,6 +70,11 @@ def with_uid(value: T) -> T:
         return value
     uid = uid_of(type(value).__name__, metadata.namespace, metadata.name)
     return msgspec.structs.replace(value, metadata=msgspec.structs.replace(metadata, uid=uid))
+
+
+def owned_by(pod: Pod) -> OwnerReference:
+    """Return the owner reference of a claim that a controller creates for the pod."""
+    return OwnerReference("v1", "Pod", pod.metadata.name, pod.metadata.uid, controller=True, block_owner_deletion=True)
 
 
 def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> Pod:

@@ -4,15 +4,24 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm, Toleration
-from dra_scheduling.model.pods import Affinity, Node, NodeAffinity, Pod, PodSpec
+from dra_scheduling.model.pods import Node, NodeAffinity, Pod, PodSpec
+from dra_scheduling.model.workloads import ReplicaSet
 from dra_scheduling.wire import InvalidObjectError, read_as
 from dra_simulator.api_validation.pod_fields import pod_spec
-from dra_simulator.identity import uid_of
+from dra_simulator.controller_labels import POD_TEMPLATE_HASH, identity_labels, template_labels
+from dra_simulator.identity import uid_of, with_uid
+from dra_simulator.storage.claim_templates import (
+    VolumeTemplates,
+    ephemeral_templates,
+    stateful_templates,
+    with_stateful_volumes,
+)
 from dra_simulator.workloads import MOST_PODS, WorkloadPodTemplate, pod_templates
 
 DAEMON_TOLERATIONS = tuple(
@@ -40,6 +49,23 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     def key(self) -> ObjectKey:
         """Namespace and name."""
         return ObjectKey(self.metadata.namespace, self.metadata.name)
+
+    @property
+    def subject(self) -> str:
+        """Kind, namespace and name, for messages."""
+        return f"{self.kind} {self.key}"
+
+    @property
+    def as_owner(self) -> OwnerReference:
+        """The reference that objects have which it controls."""
+        uid = self.metadata.uid or uid_of(self.kind, *self.key)
+        return OwnerReference(str(self.raw.get("apiVersion")), self.kind, self.key.name, uid, controller=True)
+
+    @property
+    def first_ordinal(self) -> int:
+        """The number of the first pod, which a StatefulSet can set."""
+        start = _mapping(_mapping(self.raw.get("spec")).get("ordinals")).get("start")
+        return start if isinstance(start, int) else 0
 
     @property
     def is_finished(self) -> bool:
@@ -79,14 +105,21 @@ def workload_of(raw: Mapping[str, object]) -> Workload | None:
 
 
 class PodMaker:
-    """Plays the controllers of all workloads of an input."""
+    """Plays the controllers of all workloads of an input.
 
-    __slots__ = ("_bosses", "_names", "_nodes", "_pods", "_scheduler_names")
+    Attributes:
+        replica_sets: those that Deployments have created. Default spread constraints select by them.
+        volume_templates: by pod, the templates of the PersistentVolumeClaims that are created for it.
+    """
+
+    __slots__ = ("_bosses", "_names", "_nodes", "_pods", "_scheduler_names", "replica_sets", "volume_templates")
 
     def __init__(
         self, workloads: Iterable[Workload], pods: Iterable[Pod], nodes: Iterable[Node], scheduler_names: frozenset[str]
     ) -> None:
         self._scheduler_names = scheduler_names
+        self.replica_sets: list[ReplicaSet] = []
+        self.volume_templates: dict[ObjectKey, VolumeTemplates] = {}
         self._nodes = tuple(nodes)
         self._names: set[ObjectKey] = set()
         self._pods: defaultdict[str, list[Pod]] = defaultdict(list)
@@ -113,31 +146,52 @@ class PodMaker:
             missing = max(count - left, 0)
             left = max(left - count, 0)
             if missing:
-                yield from self._copies(workload, template, missing)
+                yield from self._copies(workload, template, missing, present)
 
-    def _copies(self, workload: Workload, template: WorkloadPodTemplate, count: int) -> Iterator[Pod]:
-        pattern = _pattern(workload, template)
+    def _copies(
+        self, workload: Workload, template: WorkloadPodTemplate, count: int, present: list[Pod]
+    ) -> Iterator[Pod]:
+        pattern, ephemeral = _pattern(workload, template, present)
+        stateful = stateful_templates(workload.raw.get("spec"), workload.subject)
+        if workload.kind == "Deployment":
+            pattern = self._in_replica_set(workload, pattern)
         prefix = f"{workload.key.name}-{template.role}" if template.role else workload.key.name
-        number = 0
+        number = workload.first_ordinal
         for _ in range(count):
             while ObjectKey(workload.key.namespace, f"{prefix}-{number}") in self._names:
                 number += 1
-            yield self._named(pattern, f"{prefix}-{number}")
+            name = f"{prefix}-{number}"
+            pod = _labelled(pattern, identity_labels(workload.kind, name, number))
+            yield with_stateful_volumes(self._named(pod, name, {**ephemeral, **stateful}), stateful)
+
+    def _in_replica_set(self, deployment: Workload, pattern: Pod) -> Pod:
+        """Return the pod as controlled by the ReplicaSet that the Deployment creates for its template."""
+        revision = pattern.metadata.labels[POD_TEMPLATE_HASH]
+        spec = read_as(ReplicaSet, deployment.raw).spec
+        selector = replace(spec.selector, match_labels={**spec.selector.match_labels, POD_TEMPLATE_HASH: revision})
+        name = f"{deployment.key.name}-{revision}"
+        metadata = ObjectMeta(name=name, namespace=deployment.key.namespace, owner_references=(deployment.as_owner,))
+        made = with_uid(ReplicaSet(metadata, replace(spec, selector=selector)))
+        self.replica_sets.append(made)
+        owner = OwnerReference("apps/v1", "ReplicaSet", name, made.metadata.uid, controller=True)
+        return replace(pattern, metadata=replace(pattern.metadata, owner_references=(owner,)))
 
     def _one_a_node(self, workload: Workload, present: list[Pod]) -> Iterator[Pod]:
         served = {pod.spec.node_name for pod in present}
-        pattern = _pattern(workload, workload.templates[0])
+        pattern, ephemeral = _pattern(workload, workload.templates[0], present)
         tolerations = (*pattern.spec.tolerations, *DAEMON_TOLERATIONS)
-        spec = msgspec.structs.replace(pattern.spec, tolerations=tolerations)
-        pattern = msgspec.structs.replace(pattern, spec=spec)
+        spec = replace(pattern.spec, tolerations=tolerations)
+        pattern = replace(pattern, spec=spec)
         for node in self._nodes:
             if node.name not in served and static_refusal(pattern, node) is None:
-                there = msgspec.structs.replace(pattern, spec=_bound_or_pinned(spec, node.name, self._scheduler_names))
-                yield self._named(there, f"{workload.key.name}-{node.name}")
+                there = replace(pattern, spec=_bound_or_pinned(spec, node.name, self._scheduler_names))
+                yield self._named(there, f"{workload.key.name}-{node.name}", ephemeral)
 
-    def _named(self, pattern: Pod, name: str) -> Pod:
-        self._names.add(ObjectKey(pattern.metadata.namespace, name))
-        return msgspec.structs.replace(pattern, metadata=msgspec.structs.replace(pattern.metadata, name=name))
+    def _named(self, pattern: Pod, name: str, volumes: VolumeTemplates) -> Pod:
+        key = ObjectKey(pattern.metadata.namespace, name)
+        self._names.add(key)
+        self.volume_templates[key] = volumes
+        return replace(pattern, metadata=replace(pattern.metadata, name=name))
 
 
 class _Named(Value, frozen=True):
@@ -149,48 +203,34 @@ def _subject(kind: str, raw: Mapping[str, object]) -> str:
     return f"{kind} {metadata.get('namespace')}/{metadata.get('name')}"
 
 
-def _pattern(workload: Workload, template: WorkloadPodTemplate) -> Pod:
-    """Return the pod that all pods of the template are copies of."""
+def _pattern(workload: Workload, template: WorkloadPodTemplate, present: list[Pod]) -> tuple[Pod, VolumeTemplates]:
+    """Return the pod that all pods of the template are copies of, and the templates of its ephemeral volumes."""
     wanted = _mapping(template.raw.get("metadata"))
     raw = {
         "metadata": {"name": "pattern", "labels": wanted.get("labels"), "annotations": wanted.get("annotations")},
-        "spec": {**_mapping(template.raw.get("spec")), **_volumes(workload, template)},
+        "spec": _mapping(template.raw.get("spec")),
     }
     try:
         pod = read_as(Pod, raw)
     except InvalidObjectError as error:
-        subject = f"{workload.kind} {workload.key}"
         holder = template.path if error.path.startswith("$.spec") else template.path.removesuffix(".spec")
         path = holder + error.path.removeprefix("$").removeprefix(".spec")
-        raise InvalidObjectError(subject, path, error.problem) from error
+        raise InvalidObjectError(workload.subject, path, error.problem) from error
+    ephemeral = ephemeral_templates(raw["spec"], workload.subject, template.path)
     for fault in pod_spec(pod.metadata.labels)(raw["spec"], template.path):
-        raise InvalidObjectError(f"{workload.kind} {workload.key}", *fault)
-    owner = OwnerReference(
-        api_version=str(workload.raw.get("apiVersion")),
-        kind=workload.kind,
-        name=workload.key.name,
-        uid=workload.metadata.uid or uid_of(workload.kind, *workload.key),
-        controller=True,
-    )
-    metadata = msgspec.structs.replace(pod.metadata, namespace=workload.key.namespace, owner_references=(owner,))
-    return msgspec.structs.replace(pod, metadata=metadata)
+        raise InvalidObjectError(workload.subject, *fault)
+    metadata = replace(pod.metadata, namespace=workload.key.namespace, owner_references=(workload.as_owner,))
+    return _labelled(replace(pod, metadata=metadata), template_labels(workload.as_owner, template, present)), ephemeral
 
 
-def _volumes(workload: Workload, template: WorkloadPodTemplate) -> dict[str, object]:
-    """Return the volumes of a StatefulSet's pods: its claim templates become volumes that need a claim."""
-    claims = _mapping(workload.raw.get("spec")).get("volumeClaimTemplates")
-    if not isinstance(claims, list):
-        return {}
-    own = _mapping(template.raw.get("spec")).get("volumes")
-    names = [_mapping(_mapping(claim).get("metadata")).get("name") for claim in claims]
-    made = [{"name": name, "persistentVolumeClaim": {"claimName": name}} for name in names]
-    return {"volumes": [*(own if isinstance(own, list) else ()), *made]}
+def _labelled(pod: Pod, labels: Mapping[str, str]) -> Pod:
+    return replace(pod, metadata=replace(pod.metadata, labels={**labels, **pod.metadata.labels})) if labels else pod
 
 
 def _bound_or_pinned(spec: PodSpec, node: str, scheduler_names: frozenset[str]) -> PodSpec:
     """Return the spec of a daemon's pod for one node; another scheduler has nothing to choose, so it is bound there."""
     if spec.scheduler_name not in scheduler_names:
-        return msgspec.structs.replace(spec, node_name=node)
+        return replace(spec, node_name=node)
     return pinned(spec, node)
 
 
@@ -199,7 +239,7 @@ def pinned(spec: PodSpec, node: str) -> PodSpec:
     requirement = NodeSelectorRequirement(key="metadata.name", operator="In", values=(node,))
     selector = NodeSelector(node_selector_terms=(NodeSelectorTerm(match_fields=(requirement,)),))
     affinity = NodeAffinity(required_during_scheduling_ignored_during_execution=selector)
-    return msgspec.structs.replace(spec, affinity=Affinity(node_affinity=affinity))
+    return replace(spec, affinity=replace(spec.affinity, node_affinity=affinity))
 
 
 def _owner(metadata: ObjectMeta) -> tuple[str, str, str] | None:

@@ -10,6 +10,7 @@ from dra_simulator.launch.host_tables import claims_table
 from dra_simulator.launch.simulated_provider import Catalogue
 from dra_simulator.output import Block, Table
 from dra_simulator.simulate import Simulation
+from dra_simulator.storage.claim_states import volumes_table
 
 
 def simulation_blocks(simulation: Simulation) -> list[Block]:
@@ -29,6 +30,7 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
     )
     return [
         Table(headers=("POD", "NODE", "DEVICES"), rows=placed, style="green"),
+        volumes_table(simulation.volumes),
         claims_table(simulation.node_claims, Catalogue(simulation.cluster)),
         Table(headers=("POD", "WAITS FOR"), rows=waiting, style="cyan"),
         Table(headers=("PENDING POD", "WHY"), rows=left, style="yellow"),

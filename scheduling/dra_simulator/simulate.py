@@ -18,6 +18,8 @@ from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.complete import World
 from dra_simulator.launch.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher, nomination_of
 from dra_simulator.launch.simulated_provider import Catalogue, Provider
+from dra_simulator.storage.claim_states import VolumeRow, volume_rows
+from dra_simulator.storage.immediate_provisioner import with_immediate_volumes
 
 Left = Unschedulable | Waiting | OutOfBudget
 
@@ -53,6 +55,11 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True):
     published: frozenset[DeviceID]
     allocated: frozenset[DeviceID]
 
+    @property
+    def volumes(self) -> list[VolumeRow]:
+        """The volumes of the placed pods that have a PersistentVolumeClaim."""
+        return [row for one in self.assignments for row in volume_rows(self.cluster.volumes, one.pod, one.volumes)]
+
 
 def simulate(
     world: World,
@@ -68,6 +75,8 @@ def simulate(
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
+    if nodes is Nodes.LAUNCHED:
+        world = with_immediate_volumes(world)
     played = SimulatedCluster(_objects(world, whose), features, watchers, world.now, profile, world.scheduler_names)
     played.run()
     if nodes is Nodes.LAUNCHED:

@@ -4,11 +4,11 @@ from collections.abc import Mapping
 
 import msgspec
 
-from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodResourceClaim, PodResourceClaimStatus
-from dra_simulator.identity import uid_of, with_uid
+from dra_simulator.identity import owned_by, uid_of, with_uid
 
 ENTRY_ANNOTATION = "resource.kubernetes.io/pod-claim-name"
 
@@ -58,21 +58,13 @@ class ClaimMaker:
         if ObjectKey(pod.metadata.namespace, name) in self.claims:
             name = f"{name}-{uid_of('claim', pod.metadata.uid, entry.name)[:5]}"
         wanted = template.spec.metadata
-        owner = OwnerReference(
-            api_version="v1",
-            kind="Pod",
-            name=pod.metadata.name,
-            uid=pod.metadata.uid,
-            controller=True,
-            block_owner_deletion=True,
-        )
         metadata = ObjectMeta(
             name=name,
             namespace=pod.metadata.namespace,
             creation_timestamp=pod.metadata.creation_timestamp,
             labels=wanted.labels,
             annotations={**wanted.annotations, ENTRY_ANNOTATION: entry.name},
-            owner_references=(owner,),
+            owner_references=(owned_by(pod),),
         )
         return with_uid(ResourceClaim(metadata=metadata, spec=template.spec.spec))
 

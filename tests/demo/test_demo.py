@@ -25,6 +25,8 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert "✗" not in done.stdout
     assert "none of them twice" in done.stdout
+    assert "fine-tune: bound to upgrading-1 in zone-c" in done.stdout
+    assert "web: 2 in zone-a, 2 in zone-b, 2 in zone-c" in done.stdout
     assert "no second NodeClaim was made" in done.stdout
     assert done.stdout.count("$ dra nodeclaims") == 2
     assert "are gone" in done.stdout

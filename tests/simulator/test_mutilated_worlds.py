@@ -24,12 +24,13 @@ def world_of(name: str, option: str) -> World:
     text = (Path(__file__).with_name("mutilated") / f"{name}.yaml").read_text()
     # Objects that share parts through an anchor would be mutilated together.
     parts = json.loads(json.dumps(yaml.safe_load(text)))
-    return World(name, option, parts["world"], parts["neighbour"])
+    return World(name, option, parts["world"], parts.get("neighbour", []))
 
 
 DEVICES = world_of("devices", "--all-pods")
 SUPPLY = world_of("supply", "--launch")
-each_world = pytest.mark.parametrize("world", [DEVICES, SUPPLY], ids=lambda world: world.name)
+POD_RULES = world_of("pod_rules", "--launch")._replace(neighbour=DEVICES.neighbour)
+each_world = pytest.mark.parametrize("world", [DEVICES, SUPPLY, POD_RULES], ids=lambda world: world.name)
 
 
 def run(objects: list[Json], *words: str) -> Ended:

@@ -3,6 +3,7 @@
 import pytest
 
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import ReplicaSet
 from dra_simulator.complete import World, complete
 from dra_simulator.documents import documents
 from dra_simulator.load import Loaded, Manifest
@@ -92,18 +93,41 @@ def test_a_workload_has_the_pods_that_its_controller_would_create(kind: str, spe
 
 
 def test_pods_of_a_workload_carry_its_labels_and_its_ownership() -> None:
-    (pod,) = world(workload("apps/v1.Deployment", "TEMPLATE", ", namespace: team")).of(Pod)
+    (pod,) = world(workload("apps/v1.ReplicaSet", "TEMPLATE", ", namespace: team")).of(Pod)
     owner = pod.metadata.controller
     assert owner is not None
     assert (str(pod.key), pod.metadata.labels) == ("team/w-0", {"app": "x"})
-    assert (owner.api_version, owner.kind, owner.name) == ("apps/v1", "Deployment", "w")
+    assert (owner.api_version, owner.kind, owner.name) == ("apps/v1", "ReplicaSet", "w")
 
 
-def test_a_stateful_set_with_volume_claims_gives_its_pods_those_volumes() -> None:
-    (pod,) = world(workload("apps/v1.StatefulSet", "volumeClaimTemplates: [{metadata: {name: data}}], TEMPLATE")).of(
-        Pod
-    )
-    assert [volume.name for volume in pod.spec.volumes if volume.persistent_volume_claim] == ["data"]
+def test_a_deployment_creates_a_replica_set_that_selects_one_revision() -> None:
+    text = workload("apps/v1.Deployment", "selector: {matchLabels: {app: x}}, TEMPLATE")
+    (pod,), (replica_set,) = world(text).of(Pod), world(text).of(ReplicaSet)
+    (changed,) = world(text.replace("image: i", "image: j")).of(Pod)
+
+    assert [owner.uid for owner in pod.metadata.owner_references] == [replica_set.metadata.uid]
+    assert replica_set.spec.selector.match_labels == pod.metadata.labels != changed.metadata.labels
+
+
+def test_new_replicas_have_the_revision_of_those_that_run() -> None:
+    running = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: p, labels: {app: x, pod-template-hash: abc}}}"
+    text = workload("apps/v1.Deployment", "replicas: 2, selector: {matchLabels: {app: x}}, TEMPLATE", ", uid: u")
+
+    assert [pod.metadata.labels["pod-template-hash"] for pod in world(text + running).of(Pod)] == ["abc", "abc"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "key", "value"),
+    [
+        ("batch/v1.Job", "job-name", "w"),
+        ("batch/v1.Job", "batch.kubernetes.io/job-name", "w"),
+        ("apps/v1.StatefulSet", "statefulset.kubernetes.io/pod-name", "w-0"),
+        ("apps/v1.StatefulSet", "apps.kubernetes.io/pod-index", "0"),
+    ],
+)
+def test_pods_have_the_labels_that_their_controller_adds(kind: str, key: str, value: str) -> None:
+    (pod,) = world(workload(kind, "TEMPLATE")).of(Pod)
+    assert pod.metadata.labels[key] == value
 
 
 def test_a_dumped_workload_gets_only_the_pods_that_are_missing() -> None:

@@ -53,6 +53,7 @@ class CSINodeDriver(Value, frozen=True):
     name: str
     node_id: str = field(default="", name="nodeID")
     allocatable: VolumeNodeResources = VolumeNodeResources()
+    topology_keys: tuple[str, ...] = ()
 
 
 class CSINodeSpec(Value, frozen=True):

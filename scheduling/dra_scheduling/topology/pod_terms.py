@@ -114,7 +114,7 @@ def spread_terms(constraints: Iterable[tuple[TopologySpreadConstraint, PodSelect
 def _label_keys(written: bytes) -> tuple[str, ...]:
     affinity, anti_affinity, spread = _decoder.decode(written)
     keys = [key for one in spread for key in one.match_label_keys]
-    for _, term, _, _ in _written_terms(affinity, anti_affinity):
+    for _, term, _, _ in written_terms(affinity, anti_affinity):
         keys += term.match_label_keys + term.mismatch_label_keys
     return tuple(dict.fromkeys(keys))
 
@@ -124,7 +124,7 @@ def _parsed(written: bytes, namespace: str, affinity_labels: LabelPairs, spread_
     affinity, anti_affinity, spread = _decoder.decode(written)
     faults: list[str] = []
     terms: dict[TermKind, list[AffinityTerm]] = {kind: [] for kind in TermKind}
-    for path, term, kind, weight in _written_terms(affinity, anti_affinity):
+    for path, term, kind, weight in written_terms(affinity, anti_affinity):
         if fault := next(affinity_faults(term), None):
             faults.append(f"{path}.{fault}")
         else:
@@ -149,7 +149,7 @@ def _invalid(fault: str) -> Refusal:
     return Refusal(reason="InvalidPodRule", message=f"parsing pod: {fault}", wake=ClusterEvent.POD)
 
 
-def _written_terms(affinity: PodAffinity, anti: PodAffinity) -> Iterator[tuple[str, PodAffinityTerm, TermKind, int]]:
+def written_terms(affinity: PodAffinity, anti: PodAffinity) -> Iterator[tuple[str, PodAffinityTerm, TermKind, int]]:
     """Yield the path, the term, its kind and its signed weight."""
     for path, terms, kind, sign in (
         ("spec.affinity.podAffinity", affinity, TermKind.AFFINITY, 1),

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.persistent_volumes import (
     LOST,
     STORAGE,
@@ -18,7 +19,7 @@ from dra_scheduling.model.persistent_volumes import (
     volume_claims,
 )
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER
+from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER, StorageClass
 from dra_scheduling.volumes.in_tree import PLUGINS, in_tree_attachable, migrated_access
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.volumes.volume_topology import (
@@ -30,6 +31,7 @@ from dra_scheduling.volumes.volume_topology import (
     volume_access,
 )
 
+NO_CLASS = StorageClass(ObjectMeta())
 VOLUME_CHANGES = ClusterEvent.VOLUMES | ClusterEvent.CLAIMS
 
 
@@ -106,7 +108,7 @@ def pod_volumes(book: VolumeBook, pod: Pod) -> PodVolumes | Refusal:
         elif (refusal := _unbound_refusal(book, claim)) is not None:
             return refusal
         else:
-            delayed.append(_delayed(book, volume, claim))
+            delayed.append(unbound_claim(book, volume, claim))
     return PodVolumes(tuple(bound), tuple(sorted(delayed, key=lambda one: one.size)))
 
 
@@ -185,8 +187,9 @@ def _bound(name: str, volume: PersistentVolume | None) -> BoundClaim:
     return BoundClaim(name, volume_access(volume), in_tree.plugin, migrated_access(volume, PLUGINS[in_tree.plugin]))
 
 
-def _delayed(book: VolumeBook, name: str, claim: PersistentVolumeClaim) -> DelayedClaim:
-    spec, storage_class, hold = claim.spec, book.classes[claim.storage_class], book.hold_of(claim.key)
+def unbound_claim(book: VolumeBook, name: str, claim: PersistentVolumeClaim) -> DelayedClaim:
+    """Return the shape of the unbound claim behind the pod's volume of that name."""
+    spec, storage_class, hold = claim.spec, book.classes.get(claim.storage_class, NO_CLASS), book.hold_of(claim.key)
     assumed = [book.volumes[one] for one in hold.volumes if one in book.volumes]
     shape = DelayedClaim(
         size=claim.size,

@@ -1,20 +1,24 @@
 """All checks over a world, each finding with its file and object."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.check.classes import class_remarks
+from dra_simulator.check.empty_cluster import EmptyCluster
 from dra_simulator.check.findings import Finding, Remark, Remarks, Severity
 from dra_simulator.check.fitting import Fitting
 from dra_simulator.check.offer import OfferedDevices
@@ -22,8 +26,10 @@ from dra_simulator.check.pods import CONTAINERS, Surroundings, pod_remarks
 from dra_simulator.check.pools import pool_remarks
 from dra_simulator.check.requests import Input, claim_remarks
 from dra_simulator.check.slices import slice_remarks
+from dra_simulator.check.storage_objects import StorageChecks
 from dra_simulator.check.supply import Supply
 from dra_simulator.check.taintrules import devices_of, rule_remarks
+from dra_simulator.check.topology_terms import TopologyChecks
 from dra_simulator.complete import World, subject_of
 
 
@@ -67,8 +73,6 @@ def _besides(found: Iterable[Finding], problems: Iterable[Finding]) -> Iterator[
 class _Checks:
     """What objects of each kind are held against."""
 
-    __slots__ = ("_around", "_fitting", "_given", "_index", "_of_pools", "_owners", "_published", "_supply", "_world")
-
     def __init__(self, world: World, features: Features) -> None:
         self._world = world
         self._index = ClassIndex()
@@ -82,7 +86,10 @@ class _Checks:
         self._of_pools = pool_remarks(slices, features)
         self._published = devices_of(slices)
         self._around = Surroundings.of(world, self._index, self._supply.cluster.inventory.offers)
-        self._owners: set[OwnerReference] = set()
+        self._replicas = _by_template(world.of(Pod))
+        self._empty = EmptyCluster(world, features)
+        self._storage = StorageChecks(world, self._empty.cluster.volumes)
+        self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
 
     def remarks(self) -> Iterator[tuple[KubernetesObject, Remark]]:
         """Yield every remark with its object."""
@@ -108,11 +115,27 @@ class _Checks:
                 yield from self._supply.type_remarks(value)
             case NodePool():
                 yield from self._supply.pool_remarks(value)
-            case Pod() if _is_first_of_its_kind(value, self._owners):
-                remarks = list(pod_remarks(value, self._around))
-                yield from remarks
-                if extended_names(pod_requests(value)) and not any(one.path == CONTAINERS for one in remarks):
-                    yield from self._fitting.pod_remarks(value)
+            case Pod() if value.key in self._replicas:
+                yield from self._of_pod(value, self._replicas[value.key])
+            case _:
+                yield from self._storage.remarks(value)
+
+    def _of_pod(self, pod: Pod, replicas: Sequence[Pod]) -> Remarks:
+        of_devices = list(pod_remarks(pod, self._around))
+        if extended_names(pod_requests(pod)) and not any(one.path == CONTAINERS for one in of_devices):
+            of_devices += self._fitting.pod_remarks(pod)
+        yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
+        pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
+        pod_class = self._empty.class_of(pending[0]) if pending and not of_devices else None
+        if pod_class is not None and self._has_devices_for(pod_class):
+            yield from self._empty.remarks(pod_class, pending)
+
+    def _has_devices_for(self, pod_class: PodClass) -> bool:
+        """Whether each claim can be served on its own. If not, it has a finding, or the input has no devices."""
+        claims = [one.claim for one in pod_class.resolved.claims]
+        if not self._given.offer.everything.count:
+            return not claims and not any(map(self._index.serving, pod_class.extended))
+        return not any(any(self._fitting.remarks(one.metadata.name, one.spec, "$")) for one in claims)
 
     def _of_claim(self, wanting: str, spec: ResourceClaimSpec, path: str) -> Remarks:
         """Yield what is wrong with a spec; `wanting` names the claim unless it has its devices already."""
@@ -124,10 +147,11 @@ class _Checks:
             yield from self._fitting.remarks(wanting, spec, f"{path}.devices")
 
 
-def _is_first_of_its_kind(pod: Pod, owners: set[OwnerReference]) -> bool:
-    """Whether no other pod of the same workload was looked at; this one is noted as being."""
-    owner = pod.metadata.controller
-    is_first = owner not in owners
-    if owner is not None:
-        owners.add(owner)
-    return is_first
+def _by_template(pods: Iterable[Pod]) -> dict[ObjectKey, list[Pod]]:
+    """Return the pods of each pod template under the key of the first, which stands for them in findings."""
+    groups: dict[Hashable, list[Pod]] = {}
+    for pod in pods:
+        spec, owner = pod.spec, pod.metadata.controller
+        names = (*(one.name for one in spec.containers), *(use.volume for use in volume_claims(pod)))
+        groups.setdefault(pod.key if owner is None else (owner, names, terms_of(pod)), []).append(pod)
+    return {group[0].key: group for group in groups.values()}

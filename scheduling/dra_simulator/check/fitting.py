@@ -1,7 +1,7 @@
 """Finds claims and extended resources that no node or instance type of the input could serve with all devices free.
 
-It runs the resource rules. Labels, taints, cpu and memory are left to `dra simulate`: an input often has only a part
-of the nodes, or only their slices.
+It runs the resource rules alone, so it needs no pod and can do with slices whose nodes are not in the input.
+`empty_cluster` runs all rules.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,5 +1,7 @@
 """An explanation as JSON; `docs/simulator.md` describes it."""
 
+import msgspec
+
 from dra_scheduling.basics.reasons import FoldedReason, fold
 from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import HeldDevice
@@ -17,6 +19,10 @@ def explanation_as_json(explanation: Explanation) -> dict[str, object]:
         "outcome": explanation.outcome,
         "devices": [_held(one) for one in explanation.devices],
         "reasons": reasons_in_plain_values(explanation.reasons),
+        "remedies": explanation.remedies,
+        "volumes": [msgspec.to_builtins(row) for row in explanation.volumes],
+        "domains": [msgspec.to_builtins(term) for term in explanation.domains],
+        "scores": [msgspec.to_builtins(group) for group in explanation.scores],
         "nodes": [_group(group) for group in explanation.nodes],
         "nearestMiss": None if miss is None else _miss(miss),
         "supply": None if explanation.supply is None else supply_in_plain_values(explanation.supply),

@@ -13,10 +13,14 @@ from dra_scheduling.model.bindrequests import PENDING
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, keeper_of
 from dra_scheduling.state.assignments import Assignment, Outcome
+from dra_simulator.explain.domain_rows import TermDomains, term_domains
 from dra_simulator.explain.held_devices import HeldDevice, held_by
 from dra_simulator.explain.node_rows import NodeGroup, NodeView, folded, view_of
+from dra_simulator.explain.remedies import POD_REMEDIES
+from dra_simulator.explain.score_rows import ScoreGroup, score_groups
 from dra_simulator.explain.single_changes import single_changes
 from dra_simulator.launch.host_views import ProvisioningExplanation, explain_provisioning
+from dra_simulator.storage.claim_states import VolumeRow, volume_rows
 
 MOST_TRIED = 8
 """Of so many kinds of nodes, the nearest ones, it is found out which single change would help."""
@@ -46,6 +50,14 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     nearest_miss: NearestMiss | None = None
     supply: ProvisioningExplanation | None = None
     devices: tuple[HeldDevice, ...] = ()
+    volumes: tuple[VolumeRow, ...] = ()
+    domains: tuple[TermDomains, ...] = ()
+    scores: tuple[ScoreGroup, ...] = ()
+
+    @property
+    def remedies(self) -> list[str]:
+        """What would lift `reasons`, as far as it is known."""
+        return [POD_REMEDIES[one.reason] for one in self.reasons if one.reason in POD_REMEDIES]
 
 
 class Listener:
@@ -98,14 +110,22 @@ def explain_with_supply(cluster: Cluster, pod: Pod, now: str) -> Explanation:
 
 def explain(cluster: Cluster, pod: Pod) -> Explanation:
     """Return the explanation of a pod, as the cluster is now; nothing is changed by asking."""
+    volumes = tuple(volume_rows(cluster.volumes, pod))
     if not cluster.is_pending(pod):
         held = held_by(cluster, pod) if pod.spec.node_name and not pod.is_finished else ()
-        return Explanation(pod=pod, outcome=_state_text(cluster, pod), devices=held)
+        return Explanation(pod=pod, outcome=_state_text(cluster, pod), devices=held, volumes=volumes)
     pod_class = class_of(cluster, pod)
     if isinstance(pod_class, Refusal):
-        return Explanation(pod=pod, reasons=fold([pod_class]))
+        return Explanation(pod=pod, reasons=fold([pod_class]), volumes=volumes)
     groups = folded(_views(cluster, pod_class))
-    return Explanation(pod=pod, nodes=groups, nearest_miss=_nearest_miss(cluster, pod_class, groups))
+    return Explanation(
+        pod=pod,
+        nodes=groups,
+        nearest_miss=_nearest_miss(cluster, pod_class, groups),
+        volumes=volumes,
+        domains=tuple(term_domains(cluster, pod_class)),
+        scores=score_groups(cluster, pod_class) if groups and groups[0].fits else (),
+    )
 
 
 def _views(cluster: Cluster, pod_class: PodClass) -> Iterator[NodeView]:

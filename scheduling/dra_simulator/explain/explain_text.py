@@ -4,12 +4,15 @@ from collections.abc import Iterator, Sequence
 
 from dra_scheduling.basics.reasons import FoldedReason
 from dra_scheduling.basics.resources import amount_text
+from dra_simulator.explain.domain_rows import domains_table
 from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import held_table
-from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served
+from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
+from dra_simulator.explain.score_rows import score_blocks
 from dra_simulator.launch.host_tables import supply_blocks
 from dra_simulator.output import Block, Table
+from dra_simulator.storage.claim_states import volumes_table
 
 MOST_SHOWN = 20
 """So many kinds of nodes fit on a screen; the others are in the JSON."""
@@ -19,13 +22,17 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
     """Return what stands against the pod as such, what the nodes say, and what each request finds there."""
     title = f"Pod {explanation.pod.key}: {explanation.outcome}"
     if explanation.reasons:
-        return [title, "\n".join(reason.message for reason in explanation.reasons)]
+        lines = [reason.message for reason in explanation.reasons]
+        lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]
+        return [title, volumes_table(explanation.volumes), "\n".join(lines)]
     shown = explanation.nodes[:MOST_SHOWN]
     said = tuple((_called(group), _text(group.reasons) or "takes the pod") for group in shown)
     blocks: list[Block] = [
         title,
         held_table(explanation.devices),
+        volumes_table(explanation.volumes),
         Table(headers=("NODES", "REASON"), rows=said),
+        domains_table(explanation.domains),
         Table(
             headers=("NODES", "EXTENDED RESOURCE", "WANTED", "SERVED BY", "FREE"),
             rows=tuple(row for group in shown for row in _served_rows(group)),
@@ -39,14 +46,14 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
     if hidden:
         nodes = sum(len(group.names) for group in hidden)
         blocks.append(f"{nodes} more nodes in {len(hidden)} groups not shown (use -o json)")
+    blocks += score_blocks(explanation.scores)
     if explanation.nearest_miss is not None:
         blocks.append("\n".join(_miss_lines(explanation.nearest_miss)))
     return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
 
 
 def _called(group: NodeGroup) -> str:
-    others = len(group.names) - 1
-    return f"{group.view.node} (+{others:,} equivalent)" if others else group.view.node
+    return group_title(group.view.node, len(group.names))
 
 
 def _served_rows(group: NodeGroup) -> Iterator[tuple[str, ...]]:

@@ -115,6 +115,11 @@ def view_of(cluster: Cluster, pod_class: PodClass, state: NodeState, budget: Sea
     )
 
 
+def group_title(node: str, count: int) -> str:
+    """Return how a table names `count` equivalent nodes, of which this is one."""
+    return f"{node} (+{count - 1:,} equivalent)" if count > 1 else node
+
+
 def folded(views: Iterable[NodeView]) -> tuple[NodeGroup, ...]:
     """Return the views with those that look the same as one, the nearest first."""
     equivalent: dict[Hashable, list[NodeView]] = {}

@@ -22,22 +22,12 @@ from dra_scheduling.devices.selections import SelectorText, selection, wish
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.node_selectors import Toleration
 from dra_simulator.explain.node_rows import NodeView
+from dra_simulator.explain.remedies import REMEDIES
 
 BUDGET = 10_000
 """Search steps for one trial; where they do not suffice, the change is not named."""
 MOST_HOLDERS = 32
 EVERY_TAINT = Toleration(operator="Exists")
-REMEDIES = {
-    "NodeBeingSetUp": "the node is initialized",
-    "NodeUnschedulable": "the node is uncordoned",
-    "NodeNameMismatch": "the pod does not name another node in spec.nodeName",
-    "UntoleratedTaint": "the pod tolerates the taints of the node",
-    "NodeSelectorMismatch": "the node gets the labels of the pod's node selector",
-    "NodeAffinityMismatch": "the node meets the pod's required node affinity",
-    "HostPortTaken": "the host ports of the pod become free on the node",
-    "TooManyPods": "another pod leaves the node",
-    "InsufficientResource": "that much becomes free on it, or it gets larger",
-}
 
 
 class ChangeTrial(NamedTuple):

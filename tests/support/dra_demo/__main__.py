@@ -26,7 +26,7 @@ from dra_controlplane.installation import (
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
-from dra_demo import real_nodes
+from dra_demo import real_nodes, zones
 from dra_demo.newnode import NewNode
 from dra_demo.play import Play
 from dra_demo.program import COMMAND, Ending, Operator, ProgramError
@@ -41,6 +41,7 @@ LOOKS = (
     "kubectl get bindrequests -n demo",
     "kubectl get resourceclaims -n demo",
     "kubectl get resourceslices",
+    "kubectl get pvc -n demo",
     "kubectl describe pod never-fits -n demo",
     f"{Path(sys.executable).with_name('dra')} explain pod never-fits -n demo",
     "kubectl get nodepools,instancetypes",
@@ -90,6 +91,7 @@ def _run(screen: Screen, *, keeps: bool) -> int:
         play.set_up()
         play.run()
         is_true = play.check(plane.client_for_service_account(OPERATOR_NAMESPACE, SCHEDULER_ACCOUNT))
+        is_true = zones.run(api, operator, screen) and is_true
         is_true = NewNode(api, plane.kubeconfig, (operator, provider), screen).run() and is_true
         _say_how_to_look_around(screen, plane, (operator, provider), keeps=keeps)
         if keeps:

@@ -3,7 +3,6 @@
 import os
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -17,6 +16,7 @@ from dra_controlplane.installation import SAMPLES
 from dra_demo import objects, statements
 from dra_demo.check import Finding
 from dra_demo.objects import NAMESPACE
+from dra_demo.play import show_when_true
 from dra_demo.program import Operator
 from dra_demo.show import Screen
 from dra_demo.supply import NODE_CLAIMS, Supply, load
@@ -31,15 +31,13 @@ UNPUBLISHED = "kwok.dra-scheduler.dev/unpublished"
 STEP_SECONDS = 60.0
 # No node goes in the first 15 seconds after a pod has left it.
 END_SECONDS = 120.0
-LOOK_SECONDS = 0.1
-READING_SECONDS = 1.5
 DRA = Path(sys.executable).with_name("dra")
 
 Statement = Callable[[Supply], Finding]
 
 
 class NewNode:
-    """The second part of the demo. `api` has an administrator's rights, `kubeconfig` is the file with them."""
+    """The last part of the demo. `api` has an administrator's rights, `kubeconfig` is the file with them."""
 
     def __init__(self, api: ApiClient, kubeconfig: Path, operators: tuple[Operator, ...], screen: Screen) -> None:
         self._api = api
@@ -104,21 +102,12 @@ class NewNode:
 
     def _holds(self, *claims: Statement, seconds: float = STEP_SECONDS) -> bool:
         """Wait until all of this is true, show it, and return whether it is."""
-        started = time.monotonic()
-        while True:
-            for operator in self._operators:
-                operator.check()
+
+        def look() -> list[Finding]:
             now = load(self._api, POD)
-            found = [claim(now) for claim in claims]
-            is_true = all(finding.is_true for finding in found)
-            if is_true or time.monotonic() - started > seconds:
-                break
-            time.sleep(LOOK_SECONDS)
-        for finding in found:
-            self._screen.finding(finding)
-        if self._screen.is_terminal:
-            time.sleep(READING_SECONDS)
-        return is_true
+            return [claim(now) for claim in claims]
+
+        return show_when_true(look, self._operators, self._screen, seconds)
 
     def _hold_back(self, drivers: str | None) -> None:
         name = load(self._api, POD).name

@@ -52,12 +52,12 @@ def template(name: str, *selectors: str) -> Json:
 
 def template_of(name: str, *requests: Json) -> Json:
     """Return a template of claims with these requests."""
-    return _in_demo(manifests.template(name, *requests))
+    return in_demo(manifests.template(name, *requests))
 
 
 def claim(name: str, *selectors: str) -> Json:
     """Return a claim for one GPU."""
-    return _in_demo(manifests.claim(name, manifests.request("gpu", CLASS, *selectors)))
+    return in_demo(manifests.claim(name, manifests.request("gpu", CLASS, *selectors)))
 
 
 def pod(name: str, *, limits: Mapping[str, str] | None = None, claim_from: Mapping[str, str] | None = None) -> Json:
@@ -65,10 +65,11 @@ def pod(name: str, *, limits: Mapping[str, str] | None = None, claim_from: Mappi
     claims = [{"name": "gpu", **claim_from}] if claim_from else []
     made = manifests.pod(name, *claims, limits=limits)
     made["spec"]["containers"][0]["resources"]["requests"] = {"cpu": "500m", "memory": "1Gi"}
-    return _in_demo(made)
+    return in_demo(made)
 
 
-def _in_demo(value: Json) -> Json:
+def in_demo(value: Json) -> Json:
+    """Return the object, moved into the namespace of the demo."""
     value["metadata"]["namespace"] = NAMESPACE
     return value
 

@@ -1,7 +1,7 @@
 """Plays the scenes, one after the other, and watches what becomes of each."""
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 
 from dra_builders.manifests import namespace
 from dra_controlplane.client import ApiClient
@@ -84,6 +84,26 @@ class Play:
             return time.monotonic() - since >= QUIET_SECONDS
 
         return is_quiet
+
+
+def show_when_true(
+    look: Callable[[], Sequence[Finding]], operators: Sequence[Operator], screen: Screen, seconds: float = SCENE_SECONDS
+) -> bool:
+    """Look until all findings are true or the time is over, show them, and return whether they are true."""
+    deadline = time.monotonic() + seconds
+    while True:
+        for operator in operators:
+            operator.check()
+        found = look()
+        is_true = all(finding.is_true for finding in found)
+        if is_true or time.monotonic() > deadline:
+            break
+        time.sleep(LOOK_SECONDS)
+    for finding in found:
+        screen.finding(finding)
+    if screen.is_terminal:
+        time.sleep(READING_SECONDS)
+    return is_true
 
 
 def _has_ended(places: Mapping[str, Place], state: State) -> bool:
