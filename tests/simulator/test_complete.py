@@ -128,8 +128,8 @@ def test_two_definitions_of_one_object_are_refused_and_both_files_named() -> Non
 
 
 def test_objects_of_unknown_kinds_are_counted() -> None:
-    given = world("apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}", "apiVersion: v1\nkind: Service")
-    assert given.ignored == {"example.com/v1 Thing": 1, "v1 Service": 1}
+    given = world("apiVersion: example.com/v1\nkind: Thing\nmetadata: {name: a}", "apiVersion: v1\nkind: Secret")
+    assert given.ignored == {"example.com/v1 Thing": 1, "v1 Secret": 1}
     assert given.problems == ()
 
 

@@ -128,6 +128,11 @@ class PodClass:
         """The class without the rules across nodes; None if that is this one."""
 
     @property
+    def view(self) -> RuleView:
+        """What its rules read of the cluster."""
+        return self._rulebook.view
+
+    @property
     def weight(self) -> int:
         """The memory that the class holds, counted in verdicts."""
         if self.local is None:
@@ -153,10 +158,11 @@ class PodClass:
             found.ranking = DomainRanking(local.ordered, view.topology.nodes, local.profile, domains, scores)
         return found
 
-    def apart(self) -> "PodClass":
-        """Return the same class without the answers that are kept for it."""
-        local = PodClass(self.pod, self.resolved, self.claims, rulebook=self._rulebook)
-        return local if self.local is None else local.with_domain_rules(self.pod)
+    def apart(self, pod: Pod) -> "PodClass":
+        """Return the same class without the answers that are kept for it, prepared anew for one of its pods."""
+        # Not for `self.pod`, which may be placed by now: rules would find its volumes attached already.
+        local = PodClass(pod, self.resolved, self.claims, rulebook=self._rulebook)
+        return local if self.local is None else local.with_domain_rules(pod)
 
 
 class PodClassCache:

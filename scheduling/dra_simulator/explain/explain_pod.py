@@ -142,7 +142,7 @@ def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:
     resolved = pod_refusals.usable_claims(cluster, pod)
     pod_class = resolved if isinstance(resolved, Refusal) else pod_refusals.class_of(cluster, pod, resolved)
     # Answers are kept in a class of their own: what is only explained must not save scheduling a search, nor its steps.
-    return pod_class if isinstance(pod_class, Refusal) else pod_class.apart()
+    return pod_class if isinstance(pod_class, Refusal) else pod_class.apart(pod)
 
 
 def _state_text(cluster: Cluster, pod: Pod) -> str:
