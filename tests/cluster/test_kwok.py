@@ -26,6 +26,16 @@ def test_a_node_claim_becomes_a_ready_node_with_complete_pools(kwok: Kwok) -> No
     assert {one["type"]: one["status"] for one in node["status"]["conditions"]}["Ready"] == TRUE
 
 
+def test_a_ready_node_has_the_csi_drivers_of_its_type(kwok: Kwok) -> None:
+    kwok.machines.instance_type(volumeAttachLimits={"ebs.csi.aws.com": 25})
+    name = kwok.claim("n")
+    kwok.machines.until(name, "Ready", TRUE)
+
+    (driver,) = kwok.csi_node(name)["spec"]["drivers"]
+    assert (driver["name"], driver["allocatable"]) == ("ebs.csi.aws.com", {"count": 25})
+    assert kwok.node(name)["metadata"]["labels"]["topology.ebs.csi.aws.com/zone"] == "a"
+
+
 def test_a_node_says_that_it_is_alive(kwok: Kwok) -> None:
     kwok.machines.instance_type()
     name = kwok.claim("n")

@@ -1,8 +1,8 @@
 """What one StorageClass has to give, by topology segment: available PersistentVolumes and capacity to provision.
 
 Cached verdicts stay right in one of two ways. With few segments (zones), what each offers to a pod is part of the
-pod's signature, so a change that leaves the offer the same costs nothing. With many segments (nodes or racks) that
-would be too long, and a change is logged for the nodes of its segment instead.
+pod's signature, so a change that leaves the offer the same costs nothing. With many segments (racks) or
+local ones, a change is logged for the nodes of its segment instead.
 """
 
 from bisect import bisect_left, insort
@@ -13,6 +13,7 @@ from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import CSIStorageCapacity
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.volumes.volume_topology import (
+    HOSTNAME,
     Access,
     AccessingNodes,
     Labels,
@@ -64,7 +65,7 @@ class ClassSupply:
     @property
     def has_few_segments(self) -> bool:
         """Whether the segments belong into signatures, because their changes are not logged."""
-        return len(self.segments) <= FEW_SEGMENTS
+        return len(self.segments) <= FEW_SEGMENTS and not self._by_anchor.get(HOSTNAME)
 
     def segments_at(self, labels: Labels) -> list[Segment]:
         """Return the segments that a node with these labels can access."""

@@ -104,8 +104,9 @@ class VolumeBook:
         return tuple(key for key in keys if any(other != pod.key for other in self._pods_by_claim.get(key, ())))
 
     def reserved_for(self, claim: PersistentVolumeClaim) -> list[PersistentVolume]:
-        """Return the volumes whose `claimRef` names the claim, by name."""
-        named = (self.volumes[name] for name in sorted(self._volumes_by_claim.get(claim.key, ())))
+        """Return the volumes whose `claimRef` names the claim, by name, unless a claim holds them already."""
+        names = sorted(self._volumes_by_claim.get(claim.key, ()))
+        named = (self.volumes[name] for name in names if name not in self._held_volumes)
         return [volume for volume in named if volume.is_reserved_for(claim)]
 
     def mounts_of(self, pod: Pod, node: str = "") -> Mounts:
@@ -236,7 +237,6 @@ class VolumeBook:
             self.supply(before.storage_class).remove_volume(before)
         if volume is not None:
             self.supply(volume.storage_class).add_volume(volume)
-            self._may_help()
 
     def _settle_claims(self, keys: Iterable[ObjectKey]) -> None:
         for key in tuple(keys):
@@ -249,6 +249,8 @@ class VolumeBook:
         for name in set(before.volumes).symmetric_difference(hold.volumes):
             add_count(self._held_volumes, name, 1 if name in hold.volumes else -1)
             self._settle_volume(name)
+            if name not in hold.volumes:
+                self._may_help()
         if before.provisioning != hold.provisioning:
             if before.provisioning is not None:
                 self.supply(before.provisioning.storage_class).release(key)

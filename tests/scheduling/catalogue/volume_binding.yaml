@@ -249,3 +249,9 @@ cases:
   pvcs: {c: {size: 50Gi}, d: {size: 50Gi}}
   capacities: {a: {size: 100Gi, at: {host: a}}, b: {size: 200Gi, at: {host: b}}}
   scores: {a: 0, b: 50}
+
+- line: 174
+  shownBy:
+  - scheduling/volumes/test_assumed_volumes.py::test_each_unbound_claim_gets_the_smallest_volume_left_or_is_provisioned
+  - scheduling/volumes/test_assumed_volumes.py::test_a_stale_event_of_the_volume_does_not_free_it
+- {line: 175, shownBy: "scheduling/volumes/test_assumed_volumes.py::test_a_decision_counts_until_it_is_forgotten"}

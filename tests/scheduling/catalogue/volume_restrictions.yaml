@@ -51,3 +51,4 @@ cases:
   pods: {p: {runs: a, namespace: other, volumes: [one]}}
   pod: {volumes: [one]}
   fits: [a, b, c]
+- {line: 199, shownBy: "scheduling/volumes/test_assumed_volumes.py::test_an_eviction_frees_volumes_until_it_is_taken_back"}

@@ -29,6 +29,10 @@ class Kwok:
         """The Lease of a node; empty if there is none."""
         return self._find(LEASES, name, "kube-node-lease")
 
+    def csi_node(self, name: str) -> Json:
+        """The CSINode of a node; empty if there is none."""
+        return self._find("storage.k8s.io/v1/csinodes", name)
+
     def slices(self, node: str) -> list[Json]:
         """The slices of a node, by name."""
         found = (one for one in self.api.items(SLICES) if one["spec"].get("nodeName") == node)
