@@ -249,22 +249,20 @@ class Commitments:
 
     def _commit(self, key: ObjectKey) -> ClusterEvent:
         before, now = self._commitments.get(key), self._commitment(key)
+        pod = self.pods.get(key)
+        use = VolumeUse(pod, now.node, now.volumes) if now and pod and pod.has_storage else None
+        change = self._use_volumes(key, use)
         if before == now:
-            return ClusterEvent.NOTHING
+            return change
         if before is not None:
             del self._key_of[before.pod_uid]
         # The new commitment comes first, so that a device that both name is never free in between.
         if now is not None:
-            change = self._claims.intend(now.pod_uid, now.intents)
+            change |= self._claims.intend(now.pod_uid, now.intents)
             self._commitments[key] = now
             self._key_of[now.pod_uid] = key
         else:
-            change = ClusterEvent.NOTHING
             del self._commitments[key]
-        pod = self.pods.get(key)
-        change |= self._use_volumes(
-            key, VolumeUse(pod, now.node, now.volumes) if now and pod and pod.has_storage else None
-        )
         return change | self._replace_charge(before, now) | self._withdraw_old(before, now)
 
     def _replace_charge(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:

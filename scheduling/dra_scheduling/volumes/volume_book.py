@@ -69,6 +69,7 @@ class VolumeBook:
         self._drivers: dict[str, CSIDriverSpec] = {}
         self._capacities: dict[ObjectKey, CSIStorageCapacity] = {}
         self._attachments: dict[str, VolumeAttachment] = {}
+        self._detached: set[str] = set()
         self._supplies: dict[str, ClassSupply] = {}
         self._uses: dict[ObjectKey, VolumeUse] = {}
         self._holds: dict[ObjectKey, ClaimHold] = {}
@@ -150,7 +151,25 @@ class VolumeBook:
         if any(one.bindings for one in (before, use) if one is not None):
             self._settle_claims(old | new)
         self._settle_pod(pod)
+        if self._changes.journal.is_open:
+            self._detach_by_trial(before, use)
         return self._take_wake()
+
+    def _detach_by_trial(self, before: VolumeUse | None, now: VolumeUse | None) -> None:
+        """Let VolumeAttachments leave and return with a bound pod; otherwise no eviction would free an attachment."""
+        leaving, returning = set(self._attachments_of(before)), set(self._attachments_of(now))
+        self._detached |= leaving
+        self._detached -= returning
+        for name in leaving | returning:
+            self._settle_attachment(name)
+
+    def _attachments_of(self, use: VolumeUse | None) -> Iterator[str]:
+        if use is None or not use.pod.spec.node_name:
+            return
+        for entry in volume_claims(use.pod):
+            claim = self.claims.get(entry.key)
+            names = () if claim is None else self._attachments_by_volume.get(claim.spec.volume_name, ())
+            yield from (name for name in names if self._attachments[name].spec.node_name == use.pod.spec.node_name)
 
     def _take_wake(self) -> ClusterEvent:
         wake, self._wake = self._wake, ClusterEvent.NOTHING
@@ -213,7 +232,7 @@ class VolumeBook:
 
     def _settle_attachment(self, name: str) -> None:
         mounts = None
-        if (attachment := self._attachments.get(name)) is not None:
+        if (attachment := self._attachments.get(name)) is not None and name not in self._detached:
             spec = attachment.spec
             volume = self.volumes.get(spec.source.persistent_volume_name)
             if volume is not None and volume.spec.csi is not None:

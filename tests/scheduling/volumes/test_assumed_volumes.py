@@ -11,6 +11,8 @@ from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.disruption import simulate_without
 from dra_scheduling.model.bindrequests import FAILED, BindRequestStatus, VolumeBinding
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 
 BASE: Json = {
     "nodes": zoned_nodes(2),
@@ -73,6 +75,20 @@ def test_an_eviction_frees_volumes_until_it_is_taken_back(reason: str) -> None:
         assert reason in why_not(cluster, "second")
         statement.evict(first, EvictedAs.GONE)
     assert reason in why_not(cluster, "second")
+
+
+def test_a_victim_takes_its_attachment_along_but_a_deleted_pod_has_to_be_detached() -> None:
+    cluster = cluster_of(
+        CONTESTED["max volume count"] | {"pvcs": {"c": {"pv": "v"}, "d": {}}, "pvs": {"v": {"claim": "c"}}}
+    )
+    place(cluster, "first")
+    with_objects(cluster, pods={"first": using("c") | {"runs": "n0"}}, attachments={"v": {"node": "n0"}})
+
+    with cluster.statement() as statement:
+        statement.evict(pod_of(cluster, "first"), EvictedAs.GONE)
+        place(cluster, "second")
+    cluster.remove(Pod, ObjectKey("default", "first"))
+    assert "max volume count" in why_not(cluster, "second")
 
 
 def test_a_victim_in_another_namespace_frees_no_claim_of_the_same_name() -> None:

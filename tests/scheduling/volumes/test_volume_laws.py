@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
-from dra_cases.storage_worlds import decide, using, zoned_nodes
+from dra_cases.storage_worlds import decide, place, using, why_not, with_objects, zoned_nodes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request
@@ -124,3 +124,15 @@ def test_a_lived_in_cluster_decides_like_a_fresh_one_and_gives_no_volume_twice(s
     for step in history.random.choices(steps, weights=(3, 3, 1, 1, 1), k=STEPS):
         step()
         history.compare()
+
+
+def test_verdicts_are_not_reused_after_a_time_in_which_changes_were_not_logged() -> None:
+    local = {"local": {"at": {"host": "gone"}}}
+    world: Json = {"storageClasses": {"std": {"static": True}}, "pvcs": {"c": {}}, "pods": {"p": using("c")}}
+    cluster = with_objects(Cluster(), nodes=NODES, pvs=local, **world)
+    why_not(cluster, "p")
+
+    with_objects(cluster, pvs={"local": {"claim": "other"}, "zonal": {"at": {"zone": "z1"}}})
+    with_objects(cluster, pvs=local)
+
+    assert place(cluster, "p").node == "n1"
