@@ -34,6 +34,7 @@ spec:
     required:
       nodeSelectorTerms:
       - matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [z2]}]
+status: {phase: Available}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -90,6 +90,7 @@ class PodClass:
         "resolved",
         "resource_checks",
         "room_checks",
+        "storage_fit",
     )
 
     def __init__(
@@ -105,6 +106,7 @@ class PodClass:
         self.claims = claims
         self._rulebook = rulebook
         self.features = rulebook.features
+        self.storage_fit = rulebook.profile.storage_fit
         self.needs = PodNeeds(pod, resolved, claims, Queries() if queries is None else queries)
         self.requests, self.extended = self.needs.requested.node, self.needs.extended
         self.has_devices = bool(self.extended or resolved.claims)

@@ -14,6 +14,7 @@ from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking import OnlyNodes
@@ -52,6 +53,10 @@ class Wanted(Protocol):
     @property
     def has_devices(self) -> bool:
         """Whether the pod has claims or extended resources."""
+
+    @property
+    def storage_fit(self) -> StorageFit:
+        """Which storage scores best."""
 
     @property
     def features(self) -> Features:

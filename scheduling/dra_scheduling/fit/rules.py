@@ -9,6 +9,7 @@ from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import COMPARISON_OPERATORS, DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import term_matches
+from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
@@ -77,6 +78,7 @@ class BarePod(msgspec.Struct, frozen=True):
     ports: tuple[HostPort, ...] = ()
     has_devices: bool = False
     features: Features = DEFAULT_FEATURES
+    storage_fit: StorageFit = StorageFit.EMPTIEST
 
     @property
     def needs(self) -> PodNeeds:

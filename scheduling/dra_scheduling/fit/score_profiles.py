@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol, TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.scoring import scoring_named
+from dra_scheduling.basics.scoring import StorageFit, scoring_named
 from dra_scheduling.fit.score_terms import (
     MOST,
     FeasibleNode,
@@ -88,6 +88,10 @@ class Profile(Protocol):
         """What people call it."""
 
     @property
+    def storage_fit(self) -> StorageFit:
+        """Which storage scores best."""
+
+    @property
     def weights(self) -> Mapping[str, int]:
         """The weights that the user has set, by rule; 0 switches a score off. `with_scores` applies them."""
 
@@ -138,6 +142,7 @@ class Tiers(msgspec.Struct, frozen=True):
     after_defaults: int = 0
     """How many of the terms count less than the cluster's default spread."""
     weights: Mapping[str, int] = {}
+    storage_fit: StorageFit = StorageFit.EMPTIEST
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Tiers":
         """Return the profile with one more tier for each score."""
@@ -145,7 +150,12 @@ class Tiers(msgspec.Struct, frozen=True):
         defaults = [(name, score.as_tier()) for name, score in scores.items() if score.is_default]
         groups = self.with_tiers([[term] for term in self.terms.items()], own, defaults)
         terms = {name: term if self.weights.get(name, 1) else _switched_off for group in groups for name, term in group}
-        return Tiers(self.name, terms, self.before_rules + len(own), self.after_defaults + len(defaults), self.weights)
+        return replace(
+            self,
+            terms=terms,
+            before_rules=self.before_rules + len(own),
+            after_defaults=self.after_defaults + len(defaults),
+        )
 
     def with_points(self, key: Score, points: DomainPoints) -> Score:
         """Return the key with two more tiers: one behind the scores of rules, and one for the default spread."""
@@ -181,6 +191,7 @@ class Weights(msgspec.Struct, frozen=True):
     name: str
     terms: tuple[WeightedTerm, ...]
     weights: Mapping[str, int] = {}
+    storage_fit: StorageFit = StorageFit.EMPTIEST
 
     def with_scores(self, scores: Mapping[str, RuleScore]) -> "Weights":
         """Return the profile with one more normalized term for each score."""
@@ -279,8 +290,8 @@ PROFILES: Mapping[str, Tiers | Weights] = {PACK.name: PACK, KUBE_SCHEDULER.name:
 
 def profile_named(text: str) -> Profile:
     """Return the profile for a setting such as `kube,ImageLocality=0`. Raises ValueError as `scoring_named` does."""
-    name, weights = scoring_named(text)
-    return replace(PROFILES[name], weights=weights)
+    name, weights, storage_fit = scoring_named(text)
+    return replace(PROFILES[name], weights=weights, storage_fit=storage_fit)
 
 
 def _switched_off(_: FeasibleNode) -> int:

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from typing import ClassVar, NamedTuple
 
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
@@ -80,8 +81,9 @@ class VolumeBindingRule(Rule[VolumeDemand]):
             return None
         if not (demand.offers or demand.epochs or any(claim.reserved for claim in demand.claims.delayed)):
             return None
+        fit = wanted.storage_fit
         return RuleScore(
-            count=lambda node: _score(demand.match(node.state.node)), weight=1, normalization=None, is_default=True
+            count=lambda node: _score(demand.match(node.state.node), fit), weight=1, normalization=None, is_default=True
         )
 
 
@@ -102,9 +104,9 @@ def _demand(book: VolumeBook, pod: Pod) -> VolumeDemand | Refusal | None:
     return VolumeDemand(book, claims, offers, epochs) if claims.bound or claims.delayed else None
 
 
-def _score(match: VolumeMatch | Refusal) -> int:
+def _score(match: VolumeMatch | Refusal, fit: StorageFit) -> int:
     """Return the mean score of the StorageClasses, rounded half up."""
     if isinstance(match, Refusal) or not match.utilizations:
         return 0
-    scores = [FULL - used for used in match.utilizations]
+    scores = [used if fit is StorageFit.TIGHTEST else FULL - used for used in match.utilizations]
     return (2 * sum(scores) + len(scores)) // (2 * len(scores))

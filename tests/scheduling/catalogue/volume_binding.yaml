@@ -249,6 +249,25 @@ cases:
   pvcs: {c: {size: 50Gi}, d: {size: 50Gi}}
   capacities: {a: {size: 100Gi, at: {host: a}}, b: {size: 200Gi, at: {host: b}}}
   scores: {a: 0, b: 50}
+- <<: *zonal
+  line: 168
+  name: the tightest volume by setting
+  decidedOtherwise: There is no custom shape. DRA_SCORING chooses between the emptiest and the tightest storage.
+  settings: {profile: "kube,storage=tightest"}
+  scores: {a: 25, b: 25, x: 50}
+- <<: *capacity
+  line: 169
+  name: the score can be switched off
+  decidedOtherwise: The weight 0 takes the place of the gate StorageCapacityScoring.
+  settings: {profile: "kube,VolumeBinding=0"}
+  capacities: {a: {size: 10Gi, at: {host: a}}, b: {size: 50Gi, at: {host: b}}}
+  scores: null
+  chooses: a
+- <<: *capacity
+  line: 173
+  name: the tightest capacity by setting
+  settings: {profile: "kube,storage=tightest"}
+  scores: {a: 10, b: 20, x: 100}
 
 - line: 174
   shownBy:
