@@ -38,7 +38,7 @@ class Scoring(NamedTuple):
 
 
 def scoring_named(text: str) -> Scoring:
-    """Return what a profile's name with an optional comma list of RULE=WEIGHT and storage=FIT means. Raises ValueError."""
+    """Return what a profile's name with a comma list of RULE=WEIGHT and storage=FIT means. Raises ValueError."""
     first, *entries = map(str.strip, text.split(","))
     profile = first.lower()
     if profile not in SCORED_RULES:
