@@ -49,3 +49,14 @@ def test_a_type_names_the_daemonset_that_holds_its_device() -> None:
 def test_a_type_counts_the_cpu_that_devices_of_daemonsets_take() -> None:
     world = {"types": {"t": {"cpu": 8, "devices": [TAKING]}}, "daemons": {"agent": {"wants": ["r"]}}}
     assert reasons({**world, "pods": {"p": {"cpu": 3}}}) == ["no instance type has room for all that the pod requests"]
+
+
+def test_a_launched_node_declares_the_features_of_its_type_and_takes_the_pod() -> None:
+    world = {
+        "pools": {"default": {}},
+        "types": {"t": {"spec": {"declaredFeatures": ["UserNamespacesHostNetworkSupport"]}}},
+        "pods": {"p": {"spec": {"hostNetwork": True, "hostUsers": False}}},
+    }
+    ended = dra("simulate", "-", "-o", "json", "--launch", text=json.dumps({"kind": "List", "items": manifests(world)}))
+
+    assert [one["spec"]["podName"] for one in json.loads(ended.out)["bindRequests"]] == ["p"]

@@ -101,5 +101,9 @@ def test_a_node_declares_the_feature_without_which_a_server_refuses_slices_of_it
     assert node_of(claim(), is_ready=True)["status"]["declaredFeatures"] == []
 
 
+def test_a_node_declares_the_features_of_its_type_sorted_as_a_server_demands() -> None:
+    assert node_of(claim(), is_ready=True, declared=("B", "A", "B"))["status"]["declaredFeatures"] == ["A", "B"]
+
+
 def test_the_address_of_a_name_is_always_the_same() -> None:
     assert address("10", "n") == address("10", "n") != address("10", "m")
