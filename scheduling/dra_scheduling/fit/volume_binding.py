@@ -10,13 +10,17 @@ from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
 from dra_scheduling.volumes.pod_volumes import PodVolumes, pod_volumes
 from dra_scheduling.volumes.segment_offers import FULL, SegmentOffer, classes_of, offers_at, offers_of
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.volumes.volume_matching import VolumeMatch, bind_conflict, match_volumes, node_conflict, site_of
+from dra_scheduling.volumes.volume_topology import ZONE_LABELS, anchors
 
 FEW_NODES = 2
 """A volume that at most this many nodes can access is local: no other node is evaluated for its pod."""
+ZONE_KEYS = frozenset({*ZONE_LABELS, *DRIVER_ZONE_KEYS.values()})
+"""A zonal volume is never local, so that pods which need new nodes in an empty zone are planned as one class."""
 
 
 class VolumeDemand(NamedTuple):
@@ -65,7 +69,7 @@ class VolumeBindingRule(Rule[VolumeDemand]):
                 return OnlyNodes((delayed.selected_node,), bind_conflict(delayed))
         for bound in prepared.claims.bound:
             names = None if bound.plugin else prepared.book.nodes.candidates(bound.access, FEW_NODES)
-            if names is not None:
+            if names is not None and ZONE_KEYS.isdisjoint(key for key, _ in anchors(bound.access) or ()):
                 return OnlyNodes(names, node_conflict(bound, bound.access))
         return None
 

@@ -11,6 +11,7 @@ from dra_scheduling.fit.host import Host
 from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import plan
 
 NODES, PODS = 200, 50
 NAMES = [f"n{number}" for number in range(PODS)]
@@ -84,3 +85,13 @@ def test_the_events_of_provisioning_cost_no_other_node() -> None:
         with_objects(cluster, capacities={"z0": {"size": f"{1023 - number}Gi", "at": {"zone": "z0"}}})
 
     assert counting.evaluated == ONE_PASS
+
+
+def test_a_plan_for_an_empty_zone_asks_no_full_host_twice() -> None:
+    types = {"small": {"zones": ["z0"], "spec": {"volumeAttachLimits": {"csi": 5}}}}
+    cluster, _ = counted(WORLDS["bound zonal"][0] | {"nodes": {}, "pools": {"default": {}}, "types": types})
+
+    result = plan(cluster, cluster.pending())
+
+    assert len(result.created) == PODS // 5
+    assert result.questions == PODS + len(result.created) - 1
