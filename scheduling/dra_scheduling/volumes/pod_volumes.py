@@ -20,6 +20,7 @@ from dra_scheduling.model.persistent_volumes import (
 )
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER, StorageClass
+from dra_scheduling.topology.term_faults import selector_faults
 from dra_scheduling.volumes.in_tree import PLUGINS, in_tree_attachable, migrated_access
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.volumes.volume_topology import (
@@ -27,7 +28,6 @@ from dra_scheduling.volumes.volume_topology import (
     class_access,
     is_accessible,
     selector_access,
-    selector_fault,
     volume_access,
 )
 
@@ -170,8 +170,8 @@ def _unbound_refusal(book: VolumeBook, claim: PersistentVolumeClaim) -> Refusal 
     elif storage_class.volume_binding_mode != WAIT_FOR_FIRST_CONSUMER:
         expected = f"volumeBindingMode must be {IMMEDIATE} or {WAIT_FOR_FIRST_CONSUMER}"
         return volume_refusal("VolumeClaimUnusable", f'VolumeBindingMode not set for StorageClass "{name}": {expected}')
-    elif claim.spec.selector is not None and (fault := selector_fault(claim.spec.selector)):
-        return volume_refusal("VolumeClaimUnusable", f"PersistentVolumeClaim {claim.key}: spec.selector.{fault}")
+    elif fault := next(selector_faults("spec.selector", claim.spec.selector), ""):
+        return volume_refusal("VolumeClaimUnusable", f"PersistentVolumeClaim {claim.key}: {fault}")
     else:
         return None
     message = f"pod has unbound immediate PersistentVolumeClaims: {claim.metadata.name} {cause}"

@@ -7,6 +7,7 @@ from dra_scheduling.model.evictions import LabelSelector
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
+from dra_scheduling.topology.term_faults import selector_faults
 
 Labels = Mapping[str, str]
 Access = tuple[NodeSelectorTerm, ...] | None
@@ -58,20 +59,12 @@ def class_access(storage_class: StorageClass) -> Access:
 
 def selector_access(selector: LabelSelector) -> Access:
     """Return a label selector as terms; one that is not valid selects nothing."""
-    if selector_fault(selector):
+    if any(selector_faults("", selector)):
         return ()
     equal = (one_of(key, (value,)) for key, value in sorted(selector.match_labels.items()))
     others = (NodeSelectorRequirement(one.key, one.operator, one.values) for one in selector.match_expressions)
     required = (*equal, *others)
     return (NodeSelectorTerm(required),) if required else None
-
-
-def selector_fault(selector: LabelSelector) -> str:
-    """Return the path and the problem of the first invalid expression; empty if there is none."""
-    for number, one in enumerate(selector.match_expressions):
-        if one.operator not in ({"In", "NotIn"} if one.values else {"Exists", "DoesNotExist"}):
-            return f"matchExpressions[{number}]: operator {one.operator} is not valid with {len(one.values)} values"
-    return ""
 
 
 def zone_labels(volume: PersistentVolume) -> tuple[NodeSelectorRequirement, ...]:
