@@ -14,6 +14,7 @@ from dra_scheduling.topology.node_sets import NodeMask, Partition
 from dra_scheduling.topology.pod_terms import NO_TERMS, AffinityTerm, TermKind, terms_of
 
 ALL_NODES: NodeMask = -1
+CONTRADICTION = "spec.affinity.podAffinity requires what this term forbids: remove one of them"
 
 
 class InterPodAffinity(DomainRule):
@@ -81,6 +82,10 @@ class AffinityDomains(Domains):
 class AntiAffinityDomains(Domains):
     """Closed where a pod is that the own term selects, or where a pod has a term that selects this one."""
 
+    def __init__(self, topology: ClusterTopology, key: str, pods: SelectedPods | AffinityTerm, *remarks: str) -> None:
+        super().__init__(topology, key, CountQuery(pods, Partition(key)))
+        self._remarks = remarks
+
     def _is_open(self, counts: DomainCounts, value: str) -> bool:
         return value not in counts.pods
 
@@ -99,7 +104,7 @@ class AntiAffinityDomains(Domains):
         return Refusal(
             reason="PodAntiAffinityMismatch",
             message=f"node(s) didn't match pod anti-affinity rules: needs a {self.key} free of {counted.selectors[0]}",
-            details=(f"pod {other} is in {value}",),
+            details=(f"pod {other} is in {value}", *self._remarks),
             wake=MAY_OPEN,
         )
 
@@ -130,10 +135,11 @@ def _required(pod: Pod, topology: ClusterTopology) -> Iterator[Domains]:
     for key in dict.fromkeys(term.key for term in own.affinity):
         yield AffinityDomains(topology, key, pod)
     for term in own.anti_affinity:
-        yield AntiAffinityDomains(topology, term.key, CountQuery(SelectedPods.of_affinity(term), Partition(term.key)))
+        remarks = {CONTRADICTION for one in own.affinity if (one.key, one.selector) == (term.key, term.selector)}
+        yield AntiAffinityDomains(topology, term.key, SelectedPods.of_affinity(term), *remarks)
     others = (one for one in topology.terms.selecting(pod, topology.namespaces) if one.kind is TermKind.ANTI_AFFINITY)
     for term in sorted(others, key=lambda one: (one.key, str(one.selector))):
-        yield AntiAffinityDomains(topology, term.key, CountQuery(term, Partition(term.key)))
+        yield AntiAffinityDomains(topology, term.key, term)
 
 
 def _is_self_affine(pod: Pod, terms: Sequence[AffinityTerm], topology: ClusterTopology) -> bool:

@@ -56,4 +56,5 @@ class TopologyArgs(Value, frozen=True, kw_only=True):
     default_constraints: tuple[TopologySpreadConstraint, ...] | None = None
 
 
+NO_POD_AFFINITY = PodAffinity()
 DEFAULT_TOPOLOGY_ARGS = TopologyArgs()

@@ -5,7 +5,7 @@ from msgspec import field
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
-from dra_scheduling.model.pod_topology import PodAffinity, TopologySpreadConstraint
+from dra_scheduling.model.pod_topology import NO_POD_AFFINITY, PodAffinity, TopologySpreadConstraint
 from dra_scheduling.model.volume_sources import Volume
 from kube_cel.quantity import Quantity
 
@@ -75,8 +75,8 @@ class Affinity(Value, frozen=True):
     """A pod's affinities."""
 
     node_affinity: NodeAffinity = NodeAffinity()
-    pod_affinity: PodAffinity = PodAffinity()
-    pod_anti_affinity: PodAffinity = PodAffinity()
+    pod_affinity: PodAffinity = NO_POD_AFFINITY
+    pod_anti_affinity: PodAffinity = NO_POD_AFFINITY
 
 
 class PodResourceClaim(Value, frozen=True):

@@ -11,11 +11,12 @@ from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.model.pod_topology import (
     DO_NOT_SCHEDULE,
     HONOR,
+    NO_POD_AFFINITY,
     PodAffinity,
     PodAffinityTerm,
     TopologySpreadConstraint,
 )
-from dra_scheduling.model.pods import Affinity, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.pod_selectors import (
     Conjunction,
     Labels,
@@ -27,8 +28,6 @@ from dra_scheduling.topology.pod_selectors import (
 from dra_scheduling.topology.term_faults import affinity_faults, spread_faults
 
 KEPT_WORKLOADS = 8_192
-NO_AFFINITY = Affinity().pod_affinity
-NO_ANTI_AFFINITY = Affinity().pod_anti_affinity
 LabelPairs = tuple[tuple[str, str], ...]
 
 _encoder = msgspec.msgpack.Encoder()
@@ -85,7 +84,7 @@ NO_TERMS = PodTerms()
 def terms_of(pod: Pod) -> PodTerms:
     """Return the pod's own terms, with `matchLabelKeys` and `mismatchLabelKeys` merged into their selectors."""
     affinity, spread, meta = pod.spec.affinity, pod.spec.topology_spread_constraints, pod.metadata
-    if affinity.pod_affinity is NO_AFFINITY and affinity.pod_anti_affinity is NO_ANTI_AFFINITY and not spread:
+    if not spread and affinity.pod_affinity == affinity.pod_anti_affinity == NO_POD_AFFINITY:
         return NO_TERMS
     written = _encoder.encode((affinity.pod_affinity, affinity.pod_anti_affinity, spread))
     labels = tuple([(key, meta.labels[key]) for key in _label_keys(written) if key in meta.labels])

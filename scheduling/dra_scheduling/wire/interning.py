@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import force_setattr
 
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
 from dra_scheduling.model.pods import ContainerImage, Node, Pod
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice
 
@@ -35,7 +36,9 @@ def share_parts(piece: ResourceSlice) -> None:
 
 def share_pod(pod: Pod) -> None:
     """Let a pod that nobody has seen yet share equal parts with earlier pods."""
-    _share_fields(pod.spec, "containers", "init_containers")
+    _share_fields(pod.spec, "containers", "init_containers", "topology_spread_constraints")
+    if pod.spec.affinity.pod_affinity != NO_POD_AFFINITY or pod.spec.affinity.pod_anti_affinity != NO_POD_AFFINITY:
+        _share_fields(pod.spec, "affinity")
     _share_fields(pod.status, "container_statuses", "init_container_statuses", "allocated_resources", "resources")
 
 
