@@ -15,6 +15,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_
 from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
+from dra_scheduling.topology.default_spread import default_constraints_of
 
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 DEFAULT_NAMESPACE = "dra-scheduler-system"
@@ -39,6 +40,8 @@ class Role(StrEnum):
 
 ScoringText = NewType("ScoringText", str)
 """A text that `scoring_named` accepts."""
+SpreadText = NewType("SpreadText", str)
+"""A text that `default_constraints_of` accepts."""
 
 
 class NodeClaimsMode(StrEnum):
@@ -148,6 +151,19 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             "pack or kube, then a comma list of RULE=WEIGHT",
         ),
     ] = ScoringText("pack")
+    default_spread: Annotated[
+        SpreadText,
+        _meta(
+            "Spread of pods that have no constraints and belong to a Service or a controller: system (by host and "
+            "zone, soft), none, or kube-scheduler's defaultConstraints as JSON."
+        ),
+    ] = SpreadText("system")
+    hard_pod_affinity_weight: Annotated[
+        int, _whole("Weight with which a running pod's required affinity attracts the pods that it selects.", 0, 100)
+    ] = 1
+    ignore_preferred_terms_of_existing_pods: Annotated[
+        bool, _meta("Score by inter-pod affinity only for pods that have preferred terms of their own.")
+    ] = False
     bind_requests: Annotated[
         BindRequestsMode,
         _meta(
@@ -295,6 +311,8 @@ def _plain(text: str, kind: Any) -> Any:  # noqa: ANN401  what `msgspec.convert`
     base = get_args(kind)[0]
     if base is ScoringText:
         scoring_named(text)
+    if base is SpreadText:
+        default_constraints_of(text)
     if base is Features:
         return features_named(text)
     if get_origin(base) is frozenset:

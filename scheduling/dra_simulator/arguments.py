@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
 from dra_scheduling.basics.scoring import scoring_named
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs, TopologySpreadConstraint
 
 SIMULATE_EXAMPLES = """\
 examples:
@@ -80,6 +81,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     _add_input(simulate)
     _add_gates(simulate)
     _add_scheduler_names(simulate)
+    _add_topology_args(simulate)
     _add_now(simulate, "that of the dump, or else just after the last object was created")
     simulate.add_argument(
         "--scoring",
@@ -141,6 +143,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
     _add_gates(explain)
     _add_scheduler_names(explain)
+    _add_topology_args(explain)
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
     claims = commands.add_parser("claims", help="list the cluster's claims and what they have", epilog=LIVE_EPILOG)
     dump = commands.add_parser("dump", help="print everything a cycle sees, for dra simulate", epilog=LIVE_EPILOG)
@@ -200,6 +203,51 @@ def _add_scheduler_names(command: argparse.ArgumentParser) -> None:
         default="dra-scheduler",
         help="whose pods are scheduled, as the operator's DRA_SCHEDULER_NAME (default: %(default)s)",
     )
+
+
+def _add_topology_args(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--default-spread",
+        metavar="system|none|JSON",
+        type=_default_spread,
+        help="the cluster's default spread constraints, as the operator's DRA_DEFAULT_SPREAD (default: system)",
+    )
+    command.add_argument(
+        "--hard-pod-affinity-weight",
+        metavar="WEIGHT",
+        type=_weight,
+        default=DEFAULT_TOPOLOGY_ARGS.hard_pod_affinity_weight,
+        help="how much a running pod's required affinity attracts the pods that it selects (default: %(default)s)",
+    )
+    command.add_argument(
+        "--ignore-preferred-terms-of-existing-pods",
+        action="store_true",
+        help="score by inter-pod affinity only for pods that have preferred terms of their own",
+    )
+
+
+def topology_args_of(arguments: argparse.Namespace) -> TopologyArgs:
+    """Return the settings of affinity and spread that the flags give."""
+    return TopologyArgs(
+        hard_pod_affinity_weight=arguments.hard_pod_affinity_weight,
+        ignore_preferred_terms_of_existing_pods=arguments.ignore_preferred_terms_of_existing_pods,
+        default_constraints=arguments.default_spread,
+    )
+
+
+def _default_spread(text: str) -> tuple[TopologySpreadConstraint, ...] | None:
+    from dra_scheduling.topology.default_spread import default_constraints_of  # noqa: PLC0415  keeps --help fast
+
+    try:
+        return default_constraints_of(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from error
+
+
+def _weight(text: str) -> int:
+    if not text.isdecimal() or int(text) not in range(101):
+        raise argparse.ArgumentTypeError(f"expected a whole number from 0 to 100, got {text!r}")
+    return int(text)
 
 
 def _names(text: str) -> frozenset[str]:

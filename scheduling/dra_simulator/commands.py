@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from dra_scheduling.model.pods import Pod
+from dra_simulator.arguments import topology_args_of
 from dra_simulator.check.everything import check
 from dra_simulator.check.findings import Finding, Severity
 from dra_simulator.complete import Kept, World, complete
@@ -36,6 +37,7 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     world = complete(
         load(arguments.paths), arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names
     )
+    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments))
     if world.problems and not world.objects:
         raise UnusableInputError(*world.problems)
     listener = _listener(world, arguments.explain, arguments.namespace)

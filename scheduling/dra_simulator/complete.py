@@ -16,6 +16,7 @@ from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.wire import (
@@ -87,6 +88,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     stored_anyway: tuple[InputProblem, ...] = ()
     now: str
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
+    topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""

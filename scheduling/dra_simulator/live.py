@@ -15,6 +15,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, write
 from dra_simulator.access import LiveCluster
+from dra_simulator.arguments import topology_args_of
 from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import explain_with_supply
 from dra_simulator.explain.explain_text import explanation_blocks
@@ -31,7 +32,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
     """Tell what every node says to a pod of the cluster now. Raises `UnusableInputError`."""
     live = LiveCluster(arguments.context)
     objects = everything(live)
-    cluster = Cluster(arguments.scheduler_names, features=arguments.features)
+    cluster = Cluster(arguments.scheduler_names, features=arguments.features, topology_args=topology_args_of(arguments))
     for value in objects:
         cluster.apply(value)
     pods = (value for value in objects if isinstance(value, Pod))

@@ -7,7 +7,8 @@ import msgspec
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.score_profiles import PACK, profile_named
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -77,7 +78,7 @@ def simulate(
     """
     if nodes is Nodes.LAUNCHED:
         world = with_immediate_volumes(world)
-    played = SimulatedCluster(_objects(world, whose), features, watchers, world.now, profile, world.scheduler_names)
+    played = SimulatedCluster(_objects(world, whose), _settings(world, features, profile), watchers, world.now)
     played.run()
     if nodes is Nodes.LAUNCHED:
         provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)
@@ -104,10 +105,16 @@ def cluster_of(
     world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
 ) -> Cluster:
     """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
-    cluster = Cluster(world.scheduler_names, features=features, profile=profile_named(profile))
+    cluster = _settings(world, features, profile).new_cluster()
     for value in _objects(world, whose):
         cluster.apply(value)
     return cluster
+
+
+def _settings(world: World, features: Features, profile: str) -> SchedulerSettings:
+    return SchedulerSettings(
+        scheduler_names=world.scheduler_names, features=features, profile=profile, topology_args=world.topology_args
+    )
 
 
 def _objects(world: World, whose: Whose) -> Iterator[KubernetesObject]:

@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from functools import lru_cache
 
+import msgspec
+
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, ZONE_LABEL
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
@@ -19,12 +21,15 @@ from dra_scheduling.topology.pod_selectors import (
     requirements_of,
 )
 from dra_scheduling.topology.pod_terms import KEPT_WORKLOADS, NO_TERMS, PodTerms, spread_terms
-from dra_scheduling.topology.term_faults import selector_faults
+from dra_scheduling.topology.term_faults import selector_faults, spread_faults
 
 SYSTEM_DEFAULTS = (
     TopologySpreadConstraint(HOSTNAME_LABEL, SCHEDULE_ANYWAY, max_skew=3),
     TopologySpreadConstraint(ZONE_LABEL, SCHEDULE_ANYWAY, max_skew=5),
 )
+NAMED_DEFAULTS = {"system": None, "none": ()}
+# The selector is deduced for each pod.
+DEFAULT_FIELDS = frozenset(TopologySpreadConstraint.__struct_encode_fields__) - {"labelSelector", "matchLabelKeys"}
 CONTROLLERS: Mapping[tuple[str, str], type[SelectingObject]] = {
     (KIND_OF[kind].api_versions[0], kind.__name__): kind for kind in (ReplicationController, ReplicaSet, StatefulSet)
 }
@@ -62,6 +67,22 @@ class DefaultSpread:
         if owner is not None and (kind := CONTROLLERS.get((owner.api_version, owner.kind))):
             found += self._selectors.get((kind, ObjectKey(meta.namespace, owner.name)), ())
         return _terms(self._constraints, meta.namespace, tuple(found)) if found else NO_TERMS
+
+
+def default_constraints_of(text: str) -> tuple[TopologySpreadConstraint, ...] | None:
+    """Return `TopologyArgs.default_constraints` for `system`, `none` or a JSON list. Raises `ValueError`."""
+    if text in NAMED_DEFAULTS:
+        return NAMED_DEFAULTS[text]
+    try:
+        written = msgspec.json.decode(text, type=list[dict[str, object]])
+        constraints = msgspec.convert(written, tuple[TopologySpreadConstraint, ...])
+    except msgspec.DecodeError as error:
+        raise ValueError(f"expected system, none or a JSON list of topology spread constraints: {error}") from error
+    for number, one in enumerate(constraints):
+        unknown = sorted(written[number].keys() - DEFAULT_FIELDS)
+        if faults := [*(f"{name}: not allowed in a default constraint" for name in unknown), *spread_faults(one)]:
+            raise ValueError(f"[{number}].{faults[0]}")
+    return constraints
 
 
 @lru_cache(KEPT_WORKLOADS)

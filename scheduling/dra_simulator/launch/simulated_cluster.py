@@ -10,10 +10,8 @@ from typing import Protocol
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.events import (
@@ -29,7 +27,6 @@ from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.reporter import SilentReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -121,20 +118,12 @@ class SimulatedCluster:
     def __init__(
         self,
         objects: Iterable[KubernetesObject],
-        features: Features,
+        settings: SchedulerSettings,
         watchers: Sequence[Watcher],
         now: str,
-        profile: str = PACK.name,
-        scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
     ) -> None:
         self._reporter = _Reporter(watchers, now)
-        settings = SchedulerSettings(
-            scheduler_names=scheduler_names,
-            features=features,
-            cooldown_seconds=COOLDOWN_SECONDS,
-            profile=profile,
-            plan=PLANS,
-        )
+        settings = replace(settings, cooldown_seconds=COOLDOWN_SECONDS, plan=PLANS)
         self._scheduler = Scheduler(settings, reporter=self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
         self._time = max(seconds_of(now) - PLANS.idle_seconds, 0.0)

@@ -31,8 +31,10 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import ClockDeadlines, SearchDeadlines
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.wire import KubernetesObject
 
 WRITERS = 16
@@ -247,6 +249,11 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         profile=settings.scoring,
+        topology_args=TopologyArgs(
+            hard_pod_affinity_weight=settings.hard_pod_affinity_weight,
+            ignore_preferred_terms_of_existing_pods=settings.ignore_preferred_terms_of_existing_pods,
+            default_constraints=default_constraints_of(settings.default_spread),
+        ),
         plan=plans if settings.nodeclaims in {NodeClaimsMode.OWN, NodeClaimsMode.PLAN} else None,
         disruption_seconds=settings.disruption_interval_seconds if removes_nodes else None,
     )
