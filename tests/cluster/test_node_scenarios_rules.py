@@ -5,6 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from dra_builders import manifests
+from dra_builders.pod_terms import pod_affinity, spread_constraint
 from dra_cluster.machines import POOLS, TYPES
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
@@ -95,3 +96,25 @@ def test_the_pool_of_most_weight_makes_nodes_until_its_limit_is_reached(
 
     assert len(scene.claims()) == len(heavy.claims()) == 1
     assert nodes == {claim["metadata"]["name"] for claim in (*scene.claims(), *heavy.claims())}
+
+
+def test_replicas_that_spread_by_zone_and_keep_apart_get_one_node_each(scene: Scene) -> None:
+    scene.open_pool()
+    name = scene.machine("gpus", scene.group("gpu", 4))
+    scene.api.patch(path_of(TYPES, name), {"spec": {"offerings": [{"zone": zone, "price": "1"} for zone in "ab"]}})
+    scene.world.create(manifests.template("gpus", scene.wants("gpu")))
+    web, pods = {"app": "web"}, [f"web-{number}" for number in range(4)]
+    for pod in pods:
+        manifest = manifests.pod(
+            pod,
+            manifests.from_template("devices", "gpus"),
+            nodeSelector={"karpenter.sh/nodepool": scene.pool},
+            topologySpreadConstraints=[spread_constraint({"by": "zone", "of": web, "minDomains": 2})],
+            affinity={"podAntiAffinity": pod_affinity([{"by": "host", "of": web}])},
+        )
+        scene.world.create({**manifest, "metadata": {"name": pod, "labels": web}})
+
+    nodes = scene.runs(*pods)
+
+    assert sorted(nodes) == scene.nodes()
+    assert sorted(scene.api.get(NODES, node)["metadata"]["labels"][ZONE] for node in nodes) == ["a", "a", "b", "b"]

@@ -13,6 +13,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, f
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.failed_nodes import least_recently_failed
+from dra_scheduling.cycle.messages import tied_to_plan
 from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
@@ -56,10 +57,18 @@ LONGEST_LABEL_VALUE = 63
 
 
 class NodeHints(msgspec.Struct, frozen=True, kw_only=True):
-    """What overrides the scores for one pod: nodes to try first, and nodes to try last."""
+    """What overrides the scores for one pod: nodes to try first, and nodes to try last.
+
+    `failed` are the nodes on which its volumes could not be bound, oldest failure first. `only` is the one node that
+    a plan allows, empty if it allows none yet.
+    """
 
     nominated: tuple[str, ...] = ()
     failed: tuple[str, ...] = ()
+    only: str | None = None
+
+
+NO_HINTS = NodeHints()
 
 
 def by_steps() -> SearchBudget:
@@ -114,16 +123,11 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
     )
 
 
-def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, failed: tuple[str, ...] = ()) -> tuple[Outcome, int]:
-    """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took.
-
-    `failed` are the nodes on which its volumes could not be bound, oldest failure first.
-    """
+def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints = NO_HINTS) -> tuple[Outcome, int]:
+    """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took."""
     promise = cluster.placements.promise_of(pod.metadata.uid)
     outcome, steps = (
-        _decide(cluster, pod, budget, NodeHints(failed=failed))
-        if promise is None
-        else _decide_nominated(cluster, pod, promise, budget)
+        _decide(cluster, pod, budget, hints) if promise is None else _decide_nominated(cluster, pod, promise, budget)
     )
     if isinstance(outcome, Assignment):
         # One step needs no statement of its own; inside an open one it is in the journal (docs/design.md).
@@ -171,7 +175,8 @@ def _place(
     # What was found in time is not to be lost for the time that it takes to make sure of it.
     evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
-    own = hints.nominated or (state.node.name for _, state in cluster.nodes_made_for(pod))
+    first = (hints.only,) if hints.only else hints.nominated
+    own = first or (state.node.name for _, state in cluster.nodes_made_for(pod))
     best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
     if hints.failed and (best is None or best in hints.failed):
         best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
@@ -181,6 +186,8 @@ def _place(
         return _nowhere(
             cluster, pod, pod_class, _wake_of_claims(resolved), evaluator.steps, is_late=is_late
         ), evaluator.steps
+    if hints.only not in {None, best} and not hints.failed:
+        return tied_to_plan(pod, len(cluster.nodes)), evaluator.steps
     placement = find_placement(pod_class, cluster.nodes[best], devices)
     if not isinstance(placement, NodePlacement):
         msg = f"node {best} was found to fit {pod.key} and then refused it"

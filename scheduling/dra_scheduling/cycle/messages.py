@@ -10,6 +10,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.state.assignments import Nominated, OutOfBudget, Unschedulable
 
 NOMINATED = "Nominated"
+TIED_TO_PLAN = "WaitingForPlannedPods"
 
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
@@ -30,6 +31,26 @@ def nominated_to_node(pod: Pod, node: str) -> Nominated:
     message = f"waits for the pods that are being deleted on node {node}"
     wake = _events_for(pod) | ClusterEvent.NODE
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+
+
+def nominated_behind_others(pod: Pod, node: str) -> Nominated:
+    """Return the message for a pod that a node takes once other pods have come or gone."""
+    message = f"waits for node {node}, which takes it once planned pods are bound and terminating pods are gone"
+    wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
+    return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+
+
+def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
+    """Return the message for a pod that one of so many nodes would take, but that has to follow a plan."""
+    message = "affinity, spread or static volumes tie it to pods that are planned and not bound yet"
+    reason = FoldedReason(reason=TIED_TO_PLAN, message=message, nodes=nodes)
+    wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.SUPPLY
+    return Unschedulable(pod=pod, message=message, reasons=(reason,), wake=wake)
+
+
+def is_tied_to_plan(outcome: Unschedulable) -> bool:
+    """Whether nothing but a plan keeps the pod from a node."""
+    return any(one.reason == TIED_TO_PLAN for one in outcome.reasons)
 
 
 def plan_only(pod: Pod, claim: NodeClaim) -> Unschedulable:

@@ -15,9 +15,19 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.messages import combine, nominated_to_node, nominated_to_nodeclaim, plan_failed, plan_only
+from dra_scheduling.cycle.messages import (
+    combine,
+    is_tied_to_plan,
+    nominated_behind_others,
+    nominated_to_node,
+    nominated_to_nodeclaim,
+    plan_failed,
+    plan_only,
+)
 from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker, TrackerState
 from dra_scheduling.cycle.plan_batch import BatchState, PlanBatch, PlanRefused, PlanSettings
+from dra_scheduling.cycle.plan_refusals import KeptRefusal, PlanRefusals
+from dra_scheduling.cycle.planned_pods import PlannedPods
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.terminating_pods import TerminatingPods, TerminatingState
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
@@ -45,15 +55,8 @@ REMEMBERED_SECONDS = 60.0
 REPLAN_SECONDS = 5.0
 # A pod that hangs while it ends may do so for ever.
 OVERDUE_SECONDS = 60.0
-OUTDATED = (-1, -1)
-
-
-class KeptRefusal(Value, frozen=True, kw_only=True):
-    """What a plan held against a pod; with `is_current` nothing has changed since that could help the pod."""
-
-    refused: PlanRefused
-    is_current: bool
-    since: float
+# What a pod waits for by affinity or spread may never come, and only another plan can find that out.
+TIED_SECONDS = 10.0
 
 
 class ProvisionState(Value, frozen=True, kw_only=True):
@@ -65,15 +68,8 @@ class ProvisionState(Value, frozen=True, kw_only=True):
     backoff: dict[str, tuple[float, ...]] = msgspec.field(default_factory=dict)
     refusals: dict[str, KeptRefusal] = msgspec.field(default_factory=dict)
     waiting_for_node: tuple[str, ...] = ()
+    chosen_nodes: dict[str, str] = msgspec.field(default_factory=dict)
     orders: tuple[NodeClaimOrder, ...] = ()
-
-
-class _Refusal(msgspec.Struct, frozen=True, kw_only=True):
-    """What a plan held against a pod; it holds until supply changes, and for a while only."""
-
-    refused: PlanRefused
-    revision: tuple[int, int]
-    since: float
 
 
 class Provisioner:
@@ -97,8 +93,8 @@ class Provisioner:
         self._tracker = NodeClaimTracker(cluster, known.tracker)
         self._terminating = TerminatingPods(known.terminating)
         self._backoff = BackoffTimers(known.backoff)
-        self._revision = 0
-        self._refusals = {uid: self._restored(kept) for uid, kept in known.refusals.items()}
+        self._refusals = PlanRefusals(cluster, known.refusals)
+        self.planned = PlannedPods(cluster, known.chosen_nodes)
         self._waiting_for_node = dict.fromkeys(known.waiting_for_node)
         self._orders = {order.claim.name: order for order in known.orders}
 
@@ -110,10 +106,8 @@ class Provisioner:
             tracker=self._tracker.state,
             terminating=self._terminating.state,
             backoff=self._backoff.state,
-            refusals={
-                uid: KeptRefusal(refused=one.refused, is_current=self._is_current(one), since=one.since)
-                for uid, one in self._refusals.items()
-            },
+            refusals=self._refusals.state,
+            chosen_nodes=dict(self.planned.chosen),
             waiting_for_node=tuple(self._waiting_for_node),
             orders=tuple(self._orders.values()),
         )
@@ -125,11 +119,14 @@ class Provisioner:
 
     def changed(self, value: KubernetesObject, change: ClusterEvent, now: float) -> tuple[str, ...]:
         """Take note of an object that the cluster took in; return the NodeClaims that nobody need wait for any more."""
-        if change & (ClusterEvent.SUPPLY | ClusterEvent.CLASSES):
-            self._revision += 1
+        if change:
+            self._refusals.changed(change)
         names: tuple[str, ...] = ()
         match value:
+            case Pod():
+                self.planned.observe(value.key)
             case NodeClaim():
+                self.planned.observe_claim(value)
                 names = (value.name,)
                 if not self._settings.is_trial:
                     self._tracker.doubt(value)
@@ -141,14 +138,14 @@ class Provisioner:
                 pass
         over = tuple(name for name in names if self._tracker.is_over(name))
         for refused in (one for name in over for one in self._tracker.end(name, now)):
-            self._refusals[refused.pod.metadata.uid] = _Refusal(refused=refused, revision=OUTDATED, since=0.0)
+            self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
         return over
 
     def backoff_ended(self, now: float) -> ClusterEvent:
         """Take note of the time; return whom it could help that instance types may be tried again."""
         if not self._backoff.take(now):
             return ClusterEvent.NOTHING
-        self._revision += 1
+        self._refusals.changed(ClusterEvent.SUPPLY)
         return ClusterEvent.SUPPLY
 
     def terminates(self, pod: Pod) -> None:
@@ -159,12 +156,13 @@ class Provisioner:
     def forget(self, uid: str) -> None:
         """Forget a pod that is placed, or gone."""
         self._tracker.forget(uid)
+        self.planned.forget(uid)
         self._drop(uid)
 
     def _drop(self, uid: str) -> None:
         self._batch.drop(uid)
         self._tracker.arriving.pop(uid, None)
-        self._refusals.pop(uid, None)
+        self._refusals.drop(uid)
         self._waiting_for_node.pop(uid, None)
 
     def consider(self, outcome: Outcome, now: float) -> Outcome | Nominated | None:
@@ -180,8 +178,16 @@ class Provisioner:
         if not self._cluster.inventory.pools:
             # A pod may be seen before the NodePool that was there before it.
             return msgspec.structs.replace(outcome, wake=outcome.wake | ClusterEvent.SUPPLY)
+        if node := self.planned.only_node(outcome.pod):
+            self._batch.postpone(uid, now + TIED_SECONDS, outcome)
+            return nominated_behind_others(outcome.pod, node)
+        return self._gather(outcome, now)
+
+    def _gather(self, outcome: Unschedulable, now: float) -> Unschedulable | None:
+        """Add the pod to a batch unless its last refusal still holds; return that refusal."""
+        uid = outcome.pod.metadata.uid
         known = self._refusals.get(uid)
-        if known is not None and self._is_current(known) and now < known.since + REMEMBERED_SECONDS:
+        if known and known.is_current and now < known.since + REMEMBERED_SECONDS and not is_tied_to_plan(outcome):
             return combine(outcome, known.refused)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
         until = max(self._tracker.arriving.get(uid, 0.0), replan)
@@ -226,7 +232,7 @@ class Provisioner:
 
         Pods that wait for others to leave a node are among them again: no object says that they are to have it.
         """
-        together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node))
+        together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node, *self.planned.on_nodes()))
         taken = tuple(together)[: self._settings.most_pods]
         for uid in taken:
             self._waiting_for_node.pop(uid, None)
@@ -244,6 +250,7 @@ class Provisioner:
         results = yield from self._plans([one.pod for one in refused], expected, now)
         claims: dict[str, NodeClaim] = {}
         for result in results:
+            self.planned.follow(result)
             claims |= {claim.name: claim for claim in (*result.created, *result.extended)}
         waiting: dict[str, list[Nominated]] = {name: [] for name in claims}
         conditions: list[PodCondition] = []
@@ -275,20 +282,8 @@ class Provisioner:
         order = self._orders.pop(name, None)
         if order is None:
             return (), ClusterEvent.NOTHING
-        self._revision += 1
+        self._refusals.changed(ClusterEvent.SUPPLY)
         return tuple(one.pod for one in order.nominated), self._cluster.inventory.forget(name)
-
-    def _restored(self, kept: KeptRefusal) -> _Refusal:
-        revision = self._revision_for(kept.refused) if kept.is_current else OUTDATED
-        return _Refusal(refused=kept.refused, revision=revision, since=kept.since)
-
-    def _is_current(self, refusal: _Refusal) -> bool:
-        return refusal.revision == self._revision_for(refusal.refused)
-
-    def _revision_for(self, refused: PlanRefused) -> tuple[int, int]:
-        """Return what changes with the supply of the pod: devices that many nodes reach are there for new ones, too."""
-        has_to_do = refused.wake & (ClusterEvent.DEVICES | ClusterEvent.SLICES)
-        return self._revision, self._cluster.changes.upheavals if has_to_do else 0
 
     def _gather_helped(self, now: float) -> None:
         """Plan again for pods that were refused before others began to leave the nodes that they could use."""
@@ -296,10 +291,10 @@ class Provisioner:
         if not changes:
             return
         # What is out of date already is planned for when its time has come.
-        current = [(uid, one.refused) for uid, one in self._refusals.items() if self._is_current(one)]
+        current = [(uid, one.refused) for uid, one in self._refusals.state.items() if one.is_current]
         for uid, refused in current:
             if any(nodes_that_may_help(self._cluster, refused.pod, changes)):
-                del self._refusals[uid]
+                self._refusals.drop(uid)
                 self._batch.gather(uid, refused, now)
 
     def _plans(
@@ -313,6 +308,7 @@ class Provisioner:
             gate_seconds=self._settings.gate_seconds,
             budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
             expected=expected,
+            existing={pod.metadata.uid: node for pod in pods if (node := self.planned.only_node(pod)) is not None},
         )
         self._reporter.planning(pods, options.now)
         try:
@@ -351,6 +347,9 @@ class Provisioner:
             return nominated_to_nodeclaim(nomination.pod, claim)
         uid = nomination.pod.metadata.uid
         self._waiting_for_node[uid] = None
+        if refused.wake & ClusterEvent.DOMAINS:
+            self._batch.postpone(uid, now + TIED_SECONDS, refused)
+            return nominated_behind_others(nomination.pod, nomination.node)
         self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
         if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
             return combine(refused, unplaced(nomination.pod, (waiting,)))
@@ -358,7 +357,10 @@ class Provisioner:
 
     def _keep(self, outcome: Unschedulable, refused: PlanRefused, now: float) -> Unschedulable:
         uid = outcome.pod.metadata.uid
-        self._refusals[uid] = _Refusal(refused=refused, revision=self._revision_for(refused), since=now)
+        self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now))
+        if is_tied_to_plan(outcome) or (self.planned.has_terms and refused.wake & ClusterEvent.DOMAINS):
+            # No event says that the last planned pod is bound.
+            self._batch.postpone(uid, now + TIED_SECONDS, outcome)
         if any(one.reason == OUT_OF_BUDGET for one in refused.reasons):
             # Nothing is proved, and nothing has to change for another answer.
             self._batch.postpone(uid, now + REMEMBERED_SECONDS, outcome)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, allocate
+from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, NodeHints, allocate
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (
@@ -334,6 +334,8 @@ class Scheduler:
             )
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
+        if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
+            self._pods.queue.wake(ClusterEvent.DOMAINS, now)
         of_nodes = decided(*others)
         conditions = (*of_nodes.conditions, *plans.conditions)
         return replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions)
@@ -362,7 +364,9 @@ class Scheduler:
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         promise = self.cluster.placements.promise_of(pod.metadata.uid)
         try:
-            outcome, steps = allocate(self.cluster, pod, budget, self._pods.failed_nodes.get(pod.metadata.uid, ()))
+            only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
+            hints = NodeHints(failed=self._pods.failed_nodes.get(pod.metadata.uid, ()), only=only)
+            outcome, steps = allocate(self.cluster, pod, budget, hints)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this pod alone
             self.cluster.forget(pod.metadata.uid)
             self._pods.queue.failed(pod.metadata.uid, 1, now)

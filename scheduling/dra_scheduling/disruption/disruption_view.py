@@ -85,8 +85,9 @@ class DisruptionView:
             # The planner has to find pods that a replacement in flight names, or that are just being bound.
             if pod.spec.node_name and pod.metadata.uid not in now.going:
                 statement.evict(pod, EvictedAs.GONE)
-        for node in sorted(nodes):
-            statement.close(node)
+        candidates = tuple(self.cluster.nodes[name].node for name in sorted(nodes))
+        for node in candidates:
+            statement.close(node.name)
         keys = sorted({claim.key for uid in uids for claim in self._claims.get(uid, ())})
         claims = [claim for key in keys if (claim := self.cluster.claims.get(key)) is not None]
         added = replanned(self.cluster, going, claims)
@@ -98,6 +99,7 @@ class DisruptionView:
         return replace(
             now,
             going=going,
+            candidates=candidates,
             closed=now.closed | nodes,
             ready=(now.ready or self._ready) - nodes,
             replanning=replanning,

@@ -14,7 +14,6 @@ from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption.disruption_view import DisruptionView
-from dra_scheduling.disruption.existing_nodes import ExistingNodes
 from dra_scheduling.disruption.prices import price_of
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -108,7 +107,7 @@ class SchedulingSimulation:
     `relied_on` are the initialized nodes that would take pods of these or of others that are going.
     """
 
-    __slots__ = ("_planner", "_pods", "_rooms", "_situation", "_stuck", "_view", "moves", "nodes", "relied_on")
+    __slots__ = ("_planner", "_pods", "_situation", "_stuck", "_view", "moves", "nodes", "relied_on")
 
     def __init__(
         self, view: DisruptionView, statement: Statement, nodes: Iterable[str], options: WhatIfOptions = DEFAULT_OPTIONS
@@ -123,16 +122,20 @@ class SchedulingSimulation:
         self._view = view
         self._pods = {pod.metadata.uid: pod for pod in own}
         self._situation = view.take_away(statement, frozenset(self.nodes), moved)
-        plan_options = PlanOptions(now=options.now, budget=options.budget)
+        existing = {pod.metadata.uid: "" for pod in moved}
+        plan_options = PlanOptions(now=options.now, budget=options.budget, existing=existing)
         limits = view.limits.without(frozenset(self.nodes))
         self._stuck: list[Stuck] = []
         self.moves: list[Move] = []
         self.relied_on: set[str] = set()
         self._planner = Planner(cluster, plan_options, self._situation, limits)
-        self._rooms = ExistingNodes(cluster, statement, self._situation, self._planner.hosts, options.budget)
         nominated = self._nominated_elsewhere()
-        self._place(pod for pod in others if pod.metadata.uid not in nominated)
-        self._place(own)
+        asked = [*self._asked(pod for pod in others if pod.metadata.uid not in nominated), *self._asked(own)]
+        for one, verdict in self._planner.place_all(asked).items():
+            if isinstance(verdict, Nomination):
+                self._note_move(one, verdict)
+            else:
+                self._note_stuck(self._pods.get(one.pod.metadata.uid, one.pod), verdict)
 
     @property
     def opened(self) -> tuple[PlannedNode, ...]:
@@ -181,7 +184,7 @@ class SchedulingSimulation:
         """Return the pods that a NodeClaim in flight is made for, which has room for them already."""
         return frozenset(pod.metadata.uid for host in self._planner.hosts.all for pod in host.pods)
 
-    def _place(self, pods: Iterable[Pod]) -> None:
+    def _asked(self, pods: Iterable[Pod]) -> list[PendingPod]:
         asked = []
         for pod in pods:
             found = ask(self._view.cluster, pod, self._situation.replanning)
@@ -189,26 +192,14 @@ class SchedulingSimulation:
                 self._note_stuck(pod, (found,))
             else:
                 asked.append(found)
-        for one in sorted(asked, key=planning_order):
-            self._place_one(one)
+        return sorted(asked, key=planning_order)
 
-    def _place_one(self, asked: PendingPod) -> None:
-        pod = self._pods.get(asked.pod.metadata.uid)
-        host = self._rooms.take(asked)
-        if host is not None:
-            self.relied_on.add(host.spec.name)
-            self._note_move(pod, asked, node=host.spec.name)
-            return
-        found = self._planner.place(asked)
-        if isinstance(found, Nomination):
-            self._note_move(pod, asked, node=found.node, node_claim=found.node_claim)
-        elif pod is not None:
-            self._note_stuck(pod, found)
-
-    def _note_move(self, pod: Pod | None, asked: PendingPod, *, node: str = "", node_claim: str = "") -> None:
-        if pod is not None:
-            devices = tuple(self._devices_of(asked)) if node else ()
-            self.moves.append(Move(pod=pod, node=node, node_claim=node_claim, devices=devices))
+    def _note_move(self, asked: PendingPod, found: Nomination) -> None:
+        if found.node:
+            self.relied_on.add(found.node)
+        if (pod := self._pods.get(asked.pod.metadata.uid)) is not None:
+            devices = tuple(self._devices_of(asked)) if found.node else ()
+            self.moves.append(Move(pod=pod, node=found.node, node_claim=found.node_claim, devices=devices))
 
     def _note_stuck(self, pod: Pod, refusals: tuple[Refusal, ...]) -> None:
         if pod.metadata.uid in self._pods:

@@ -50,13 +50,17 @@ class InterPodAffinity(DomainRule):
 class AffinityDomains(Domains):
     """Open where a pod matches all required affinity terms, or everywhere for the first pod of a self-affine group."""
 
-    def __init__(self, topology: ClusterTopology, key: str, pod: Pod) -> None:
-        terms = terms_of(pod).affinity
+    def __init__(self, topology: ClusterTopology, key: str, pod: Pod, terms: Sequence[AffinityTerm]) -> None:
         peers = SelectedPods.of_affinity(*terms)
         self._peers = " that are also ".join(dict.fromkeys(map(str, peers.selectors)))
         self._all_keys = [CountQuery(peers, Partition(term.key)) for term in terms]
         self._is_self_affine = _is_self_affine(pod, terms, topology)
         super().__init__(topology, key, CountQuery(peers, Partition(key)), _not_near(f"missing required label {key}"))
+
+    @property
+    def identity(self) -> Hashable:
+        """The counts, and what the first-pod rule depends on."""
+        return self._query, self._is_self_affine, *self._all_keys
 
     def _is_first_pod(self, counts: DomainCounts) -> bool:
         if counts.pods or not self._is_self_affine:
@@ -133,7 +137,7 @@ class AffinityScore(DomainScore):
 def _required(pod: Pod, topology: ClusterTopology) -> Iterator[Domains]:
     own = terms_of(pod)
     for key in dict.fromkeys(term.key for term in own.affinity):
-        yield AffinityDomains(topology, key, pod)
+        yield AffinityDomains(topology, key, pod, own.affinity)
     for term in own.anti_affinity:
         remarks = {CONTRADICTION for one in own.affinity if (one.key, one.selector) == (term.key, term.selector)}
         yield AntiAffinityDomains(topology, term.key, SelectedPods.of_affinity(term), *remarks)

@@ -65,8 +65,25 @@ class SpreadDomains(Domains):
         """Return the number of matching pods, so that the emptiest domain comes first."""
         return self.count(value)
 
+    @property
+    def identity(self) -> Hashable:
+        """The counts and the limits on them."""
+        return self._query, self.term, self.slack
+
+    @property
+    def minimum(self) -> int:
+        """The global minimum that the skew is measured from."""
+        return self._minimum(self.counts)
+
+    def refusal_beside_empty_domain(self, value: str) -> Refusal:
+        """Return the refusal of a domain with more than `slack` pods, where a new node could add an empty one."""
+        return self._skew_refusal(f"{value} has {self.count(value)}, a new node could be in a domain with none")
+
+    def _minimum(self, counts: DomainCounts) -> int:
+        return counts.least() if len(counts.domains) >= self.term.min_domains else 0
+
     def _limit(self, counts: DomainCounts) -> int:
-        return self.slack + (counts.least() if len(counts.domains) >= self.term.min_domains else 0)
+        return self.slack + self._minimum(counts)
 
     def _is_open(self, counts: DomainCounts, value: str) -> bool:
         return counts.of(value) <= self._limit(counts)
@@ -75,7 +92,9 @@ class SpreadDomains(Domains):
         return ~counts.above(self._limit(counts))
 
     def _refusal(self, counts: DomainCounts, value: str) -> Refusal:
-        detail = f"{value} has {counts.of(value)}, {self._minimum_text(counts)}"
+        return self._skew_refusal(f"{value} has {counts.of(value)}, {self._minimum_text(counts)}")
+
+    def _skew_refusal(self, detail: str) -> Refusal:
         return Refusal(reason="TopologySpreadSkew", message=self._message, details=(detail,), wake=MAY_OPEN)
 
     def _minimum_text(self, counts: DomainCounts) -> str:

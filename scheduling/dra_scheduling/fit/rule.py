@@ -81,9 +81,6 @@ class Rule(Generic[Prepared]):
     minds_plain_hosts: ClassVar[bool] = True
     """Whether it may refuse, or give a score other than 0 to, a host that is ready, not cordoned and has no taint."""
 
-    monotone: ClassVar[bool] = True
-    """Whether a pod more never makes it take a host that it refused: then a plan need not ask such a host again."""
-
     follows_room: ClassVar[bool] = False
     """Whether kube-scheduler runs it after NodeResourcesFit, so that a full node gives that reason instead."""
 
@@ -125,8 +122,6 @@ class Rule(Generic[Prepared]):
 
 class DomainRule(Rule[tuple[Domains, ...]]):
     """A rule about topology domains. It prepares one `Domains` for each term, and its verdicts are never cached."""
-
-    monotone: ClassVar[bool] = False
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return what the rule reads of the pod, None if it neither filters nor scores for it."""

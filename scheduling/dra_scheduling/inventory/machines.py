@@ -37,6 +37,7 @@ class MachineTable:
         "_candidates",
         "_load",
         "_offered",
+        "_values",
         "everything",
         "machine_class",
         "machines",
@@ -51,6 +52,7 @@ class MachineTable:
         self._by_attach_limit: dict[str, dict[int, int]] = {}
         self._by_offer: dict[frozenset[str], tuple[tuple[frozenset[str], int], ...]] = {}
         self._offered: dict[Hashable, tuple[int, list[float]]] = {}
+        self._values: dict[Hashable, dict[str, int]] = {}
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
 
         self.machine_class = tuple(_classes_of(self.machines))
@@ -198,15 +200,24 @@ class MachineTable:
 
     def values_of(self, key: str, mask: int, requirements: Requirements) -> AbstractSet[str]:
         """Return the values of a label that the machines of a set may still have under these requirements."""
-        values: set[str] = set()
-        for machine in self.members(mask):
+        question = key, _key_of(requirements)
+        found = self._values.get(question)
+        if found is None:
+            if len(self._values) >= MAX_KEPT_ANSWERS:
+                self._values.clear()
+            found = self._values[question] = self._by_value(key, requirements)
+        return {value for value, machines in found.items() if machines & mask}
+
+    def _by_value(self, key: str, requirements: Requirements) -> dict[str, int]:
+        machines: dict[str, int] = {}
+        for number, machine in enumerate(self.machines):
             within = requirements.narrowed(machine.requirements)
             for offering in machine.offerings:
                 if within.conflict(offering.requirements) is None:
                     found = within.narrowed(offering.requirements).of(key)
-                    if not found.excludes:
-                        values |= found.values
-        return values
+                    for value in () if found.excludes else found.values:
+                        machines[value] = machines.get(value, 0) | 1 << number
+        return machines
 
     def largest(self, mask: int) -> Resources:
         """Return the most that any machine of a set has, resource by resource."""

@@ -56,18 +56,18 @@ def volume_variants(
 def _in_some_domain(
     host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
 ) -> HostPlacement | Refusal:
-    if not asked.domain_checks:
+    if not context.topology.terms:
         return _evaluate(host, asked, variant, context)
-    choices = in_open_domains(host, asked, variant)
-    if isinstance(choices, Refusal):
-        return unsuited(host, asked, variant, context) or choices
-    refusal: Refusal | None = None
-    for choice in choices:
-        found = _evaluate(host, asked, choice, context)
+    if refusal := unsuited(host, asked, variant, context):
+        return refusal
+    refusals = []
+    for choice in in_open_domains(host.labels, asked, variant, context.topology):
+        found = choice if isinstance(choice, Refusal) else _evaluate(host, asked, choice, context)
         if isinstance(found, HostPlacement):
             return found
-        refusal = refusal or found
-    return refusal or _evaluate(host, asked, variant, context)
+        context.effort.asked += found is choice
+        refusals.append(found)
+    return refusals[0]
 
 
 def _evaluate(node: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext) -> HostPlacement | Refusal:

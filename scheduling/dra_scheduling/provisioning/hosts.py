@@ -1,6 +1,6 @@
 """The hosts that there are before anything new is made, and what is planned for them already."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
@@ -21,6 +21,7 @@ from dra_scheduling.provisioning.in_flight_nodeclaims import planned_nodes
 from dra_scheduling.provisioning.offering_backoff import BackoffIndex, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.plan_topology import PlanTopology
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_state import NodeState, migrating_resources
@@ -47,6 +48,11 @@ class Hosts:
             published, cluster.ledger, cluster.inventory.bindings(), situation.replanning, cluster.journal
         )
         self.context = PlanContext.of(cluster, allocator, budget)
+        self.local_context = msgspec.structs.replace(self.context, topology=PlanTopology(cluster))
+        """The context for questions that leave affinity and spread out."""
+        self.context.topology.expect_daemons()
+        self._asked: dict[str, PendingPod] = {}
+        self._nominees_with_terms: list[PendingPod] = []
         for uid in sorted(situation.going):
             cluster.placements.discount(uid)
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
@@ -59,6 +65,22 @@ class Hosts:
             self._remember_nominated(host)
             self.all.append(host)
         self._shares_devices = any(True for _ in cluster.pools.wide())
+
+    def watch(self, pods: Iterable[PendingPod]) -> None:
+        """Make the terms of pods known before hosts are asked about them. The first term starts all counting."""
+        topology = self.context.topology
+        is_counting = bool(topology.terms)
+        new = topology.watch(pods if is_counting else (*self._nominees_with_terms, *pods))
+        if not new:
+            return
+        for name in sorted(self._situation.closed):
+            self._cluster.topology.set_node(name, None)
+        for host in self.all:
+            topology.count_host(host.labels)
+            for pod in host.pods:
+                topology.count_pod(host.labels, self._asked[pod.metadata.uid])
+            for term in new:
+                topology.note_undecided(term, host.labels, host.pods)
 
     def replay_for(self, asked: PendingPod) -> None:
         """Reserve the devices of nominated pods that have to do with what the pod asks for."""
@@ -90,6 +112,7 @@ class Hosts:
 
     def placed(self, host: PlannedNode, asked: PendingPod, placement: HostPlacement) -> None:
         """Note which claims have their devices on the host."""
+        self._asked[asked.pod.metadata.uid] = asked
         keys = self._claims.setdefault(host.spec.name, [])
         former = len(keys)
         self.context.journal.note(lambda: keys.__delitem__(slice(former, None)))
@@ -135,6 +158,9 @@ class Hosts:
             asked = ask(self._cluster, pod, self._situation.replanning)
             if isinstance(asked, Refusal):
                 continue
+            self._asked[pod.metadata.uid] = asked
+            if asked.domains:
+                self._nominees_with_terms.append(asked)
             need = self._charge(host, asked)
             if need is not None and asked.claims(need) is not None:
                 self._owed.setdefault(host.spec.name, []).append(asked)
@@ -146,7 +172,6 @@ class Hosts:
         if isinstance(need, Refusal):
             return None
         host.add_pod(asked, need, self.context)
-        host.count_pods(self.context)
         return need
 
     def _is_to_come(self, pod: Pod, *, is_replacing: bool) -> bool:
@@ -165,8 +190,9 @@ class Hosts:
                 self.replay(host)
 
     def _placement(self, host: PlannedNode, asked: PendingPod) -> HostPlacement | None:
+        # Its domains were settled when it was nominated, and it is counted in them.
         for variant in asked.variants:
-            found = evaluate_host(host, asked, variant, self.context)
+            found = evaluate_host(host, asked, variant, self.local_context)
             if isinstance(found, HostPlacement):
                 return found
         return None

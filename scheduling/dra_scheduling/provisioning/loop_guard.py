@@ -39,6 +39,9 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:
             continue
+        if context.topology.terms and answer_of(there(cluster.nodes[node.name]), asked, context) is None:
+            # The node takes the pod once other planned pods are bound.
+            continue
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "its type")
         return _refusal(cluster.nodes[node.name], kind, asked, context)
     return None

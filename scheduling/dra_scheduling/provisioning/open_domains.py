@@ -1,63 +1,106 @@
-"""The topology domains, such as zones, in which rules across nodes allow a planned host to be.
+"""The topology domains, such as zones, in which a pod may have a host of a plan.
 
-A node that is there is in its groups. One to come may still be in several: each choice of open ones is an alternative,
-the preferred one first, and a host that takes a pod under it is held to it, so that the next pod can count the first.
+A future node may still be in several. Each label that matters to a term is pinned when the host takes the pod, so
+that the next pod can count this one. All other labels stay open for the provider.
 """
 
-from collections.abc import Iterator
-from itertools import islice, product
+from collections.abc import Iterator, Sequence
+from itertools import islice
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.requirements import Requirement
-from dra_scheduling.fit.rules import first_refusal
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirement, on_new_nodes
+from dra_scheduling.provisioning.host_labels import HostLabels, pinned
 from dra_scheduling.provisioning.host_refusals import as_host_refusal
 from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.planned_node import HOSTNAME, PlannedNode
-from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS, Variant
+from dra_scheduling.provisioning.plan_topology import PlanTopology
+from dra_scheduling.provisioning.pod_requirements import Variant
+from dra_scheduling.topology.node_sets import Partition
+
+MOST_CHOICES = 256
+"""So many combinations of domains are tried for one pod on one host."""
+Question = str | Requirement
+"""What has to be decided about a host: the value of a label, or whether it meets a requirement."""
 
 
-def in_open_domains(host: PlannedNode, asked: PendingPod, variant: Variant) -> Iterator[Variant] | Refusal:
-    """Return the variant once for each choice of groups that are open to the pod, or why there is none."""
+def in_open_domains(
+    host: HostLabels, asked: PendingPod, variant: Variant, topology: PlanTopology
+) -> Iterator[Variant | Refusal]:
+    """Yield, for each choice of domains, the variant narrowed to it or its refusal: at least one, the best first."""
+    choices = DomainChoices(asked, variant, topology)
     if host.spec.node is not None:
-        refusal = first_refusal(asked.domain_checks, host.under(host.requirements))
-        return iter((variant,)) if refusal is None else as_host_refusal(refusal)
-    choices: list[list[Requirement]] = []
-    for key in dict.fromkeys(domains.key for check in asked.domain_checks for domains in check.domains):
-        found = _open_values(key, host, asked, variant)
-        if isinstance(found, Refusal):
-            return as_host_refusal(found)
-        if found:
-            choices.append([Requirement(key=key, values=frozenset((value,))) for value in found])
-    return (variant.within(choice) for choice in islice(product(*choices), MAX_VARIANTS))
+        return choices.decide(host, (), variant)
+    if not topology.is_new(host) and not (choices.required or topology.selecting(asked.pod)):
+        return iter((variant,))
+    within = None if variant.requirements is None else host.within(variant.requirements)
+    if within is None:
+        # The rules about labels and offerings have the better reason.
+        return iter((variant,))
+    return islice(choices.decide(within, list(dict.fromkeys(choices.questions(within))), variant), MOST_CHOICES)
 
 
-def _open_values(key: str, host: PlannedNode, asked: PendingPod, variant: Variant) -> list[str] | Refusal:
-    """Return the values that are open to the pod, the preferred one first; none where the label does not matter."""
-    terms = [one for check in asked.domain_checks for one in check.domains if one.key == key]
-    possible = _possible_values(key, host, variant)
-    refusal: Refusal | None = None
-    for domains in terms:
-        if not possible and domains.missing is not None:
-            return domains.missing
-        for value in sorted(possible):
-            wrong = domains.refusal_of(value)
-            if wrong is not None:
-                refusal = refusal or wrong
-                possible = possible - {value}
-    if not possible and refusal is not None:
-        return refusal
-    # A host is told from all others by its name, which nobody has to require of it.
-    return (
-        []
-        if key == HOSTNAME
-        else sorted(possible, key=lambda value: (sum(one.preference(value) for one in terms), value))
-    )
+class DomainChoices:
+    """A depth-first search over the open labels of a host, for one pod."""
+
+    __slots__ = ("_asked", "_topology", "required")
+
+    def __init__(self, asked: PendingPod, variant: Variant, topology: PlanTopology) -> None:
+        self._asked, self._topology = asked, topology
+        self.required = (*asked.domains, *variant.preferred)
+
+    def questions(self, host: HostLabels) -> Iterator[Question]:
+        """Yield what a term of the plan depends on once the pod is on the host."""
+        topology = self._topology
+        yield from (one.key for one in self.required)
+        yield from (one.domains.key for one in topology.selecting(self._asked.pod))
+        if not topology.is_new(host):
+            return
+        for daemon, pod in topology.daemons(host):
+            yield from (one for term in daemon.terms for one in term)
+            yield from (one.domains.key for one in topology.selecting(pod))
+        for partition, spread in {one.partition: one for one in topology.spreads}.items():
+            yield from _inclusion_requirements(partition)
+            if any(value not in spread.counts.domains for value in host.values(spread.key)):
+                yield spread.key
+
+    def decide(self, host: HostLabels, questions: Sequence[Question], variant: Variant) -> Iterator[Variant | Refusal]:
+        """Yield the verdict on each way to answer the questions."""
+        if not questions:
+            refusal = self._topology.refusal(host, self._asked.pod, self.required)
+            yield variant if refusal is None else as_host_refusal(refusal)
+            return
+        answers = self._answers(host, questions[0])
+        for answer, narrowed in answers:
+            yield from self.decide(narrowed, questions[1:], variant.within((answer,)))
+        if not answers:
+            yield from self.decide(host, questions[1:], variant)
+
+    def _answers(self, host: HostLabels, question: Question) -> list[tuple[Requirement, HostLabels]]:
+        """Return the possible answers, best first; none if there is nothing to decide."""
+        if question == HOSTNAME_LABEL:
+            return []
+        if isinstance(question, str):
+            ranks = {pinned(question, value): self._rank(question, value) for value in host.values(question)}
+        else:
+            ranks = dict.fromkeys(filter(None, (question, question.complement())), ())
+        found = [(one, narrowed) for one in ranks if (narrowed := host.within((one,))) is not None]
+        if len(found) == 1:
+            return found if isinstance(question, str) else []
+        return sorted(found, key=lambda answer: (ranks[answer[0]], answer[1].price))
+
+    def _rank(self, key: str, value: str) -> tuple[int, ...]:
+        """Prefer open domains, then those that the pod's followers can use, the emptiest, and those that exist."""
+        asked, topology = self._asked, self._topology
+        own = [one for one in (*asked.domains, *asked.preferred) if one.key == key]
+        return (
+            sum(not one.allows(value) for one in self.required if one.key == key),
+            -sum(one.reachable[value] for one in topology.selecting(asked.pod) if one.domains.key == key),
+            sum(one.preference(value) for one in own),
+            any(value not in one.counts.domains for one in topology.spreads if one.key == key),
+        )
 
 
-def _possible_values(key: str, host: PlannedNode, variant: Variant) -> frozenset[str]:
-    if key == HOSTNAME:
-        return frozenset((host.spec.name,))
-    known = host.requirements
-    wanted = variant.requirements or ()
-    within = known.narrowed(wanted) if known.conflict(wanted) is None else known
-    return frozenset(host.spec.table.values_of(key, host.types, within))
+def _inclusion_requirements(partition: Partition) -> Iterator[Requirement]:
+    """Yield the requirements that decide whether a node takes part in a spread."""
+    yield from (pinned(key, value) for key, value in partition.node_selector)
+    for term in partition.affinity.node_selector_terms if partition.affinity is not None else ():
+        yield from on_new_nodes(term) or ()

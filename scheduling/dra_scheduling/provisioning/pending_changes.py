@@ -9,7 +9,7 @@ from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.in_flight_nodeclaims import in_flight
 from dra_scheduling.template_devices import Replanning
 
@@ -20,6 +20,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     `emptying` are nodes that pods are about to leave. No node in `closed` takes a pod any more. `ready` are the nodes
     whose published devices count, None if they all do. `replanning` says whose devices are free because the pods
     `going` end or are planned anew. `in_flight` are the NodeClaims to come, in the order in which they are asked.
+    `candidates` are the closed nodes that a simulation takes away.
     """
 
     going: frozenset[str] = frozenset()
@@ -28,6 +29,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
     ready: frozenset[str] | None = None
     replanning: Replanning = Replanning()
     in_flight: tuple[NodeClaim, ...] = ()
+    candidates: tuple[Node, ...] = ()
 
     @classmethod
     def of(cls, cluster: Cluster, overdue: str = "", recovering: frozenset[str] = frozenset()) -> "PendingChanges":

@@ -28,6 +28,7 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, variants
+from dra_scheduling.provisioning.preferred_terms import preferred_terms
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -44,12 +45,12 @@ class PendingPod:
         "_features",
         "_group",
         "checks",
-        "domain_checks",
+        "domains",
         "has_storage",
-        "is_monotone",
         "plain_checks",
         "pod",
         "pod_class",
+        "preferred",
         "resolved",
         "variants",
     )
@@ -60,11 +61,11 @@ class PendingPod:
         self.pod = pod
         self.pod_class = pod_class
         self.resolved = resolved
-        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks))
-        self.domain_checks = tuple(one for one in pod_class.checks if one.domains)
-        """The rules that look across nodes, which decide where a host may be."""
-        self.is_monotone = all(one.rule.monotone for one in pod_class.checks)
-        """Whether a host that refused the pod refuses it for the rest of the plan, which only ever adds pods."""
+        wishes = tuple(preferred_terms(pod_class)) if pod_class.local is not None else ()
+        self.variants: tuple[Variant, ...] = variants(pod, demands(pod_class.checks), wishes)
+        self.domains = tuple([one for check in pod_class.checks for one in check.domains])
+        """The required terms of affinity and spread, which decide where a host may be."""
+        self.preferred = tuple([one.preference for one in wishes])
         self.checks = tuple(
             one for one in pod_class.checks if not (one.rule.is_of_instance_type or one.terms() or one.domains)
         )

@@ -20,21 +20,18 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.machine_room import MachineRoom
-from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
+from dra_scheduling.provisioning.host_labels import HostLabels
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin, PlannedHost
 from dra_scheduling.provisioning.node_allocatable_resources import OfNode, plus
 from dra_scheduling.provisioning.pending_pod import PendingPod
+from dra_scheduling.provisioning.plan_topology import PlanTopology
 from dra_scheduling.provisioning.planned_volumes import HostVolumes
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.template_devices import Allotment, TemplateAllocator
-from dra_scheduling.topology.cluster_topology import ClusterTopology
-from dra_scheduling.topology.placed_pods import PlacedPod
 from dra_scheduling.volumes.volume_book import VolumeBook
-
-HOSTNAME = "kubernetes.io/hostname"
 
 
 class PlanEffort:
@@ -57,7 +54,7 @@ class PlanEffort:
 class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     """What all hosts of a plan have in common. `budget` is for all that is asked for one pod.
 
-    `placed` is what rules count of placed pods, those of the plan included. `of_node` is there where devices may take
+    `topology` counts the pods of the plan for affinity and spread. `of_node` is there where devices may take
     of the nodes' own resources. The `journal` is that of the open statement: what is planned is undone with it.
     """
 
@@ -67,7 +64,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     pools: PoolIndex
     volumes: VolumeBook
     daemons: Daemons
-    placed: ClusterTopology
+    topology: PlanTopology
     of_node: OfNode | None = None
     budget: SearchBudget
     effort: PlanEffort
@@ -83,7 +80,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             pools=cluster.pools,
             volumes=cluster.volumes,
             daemons=Daemons(cluster, allocator, budget, of_node),
-            placed=cluster.topology,
+            topology=PlanTopology(cluster),
             of_node=of_node,
             budget=budget,
             effort=PlanEffort(),
@@ -141,6 +138,11 @@ class PlannedNode:
         self._daemons: Reserved | None = None
         self._has_devices = False
 
+    @property
+    def labels(self) -> HostLabels:
+        """The labels that it can still get."""
+        return HostLabels(self.spec, self.requirements, self.types)
+
     def under(self, requirements: Requirements) -> PlannedHost:
         """Return what rules see of the host if its labels are like this."""
         return PlannedHost(self.spec, requirements, frozenset(self.ports))
@@ -188,7 +190,7 @@ class PlannedNode:
             context.allocator.commit(placement.allotment)
             self._has_devices = True
         self._keep_devices(context)
-        self.count_pods(context)
+        self.count(asked, context)
 
     def narrow(self, types: int, requirements: Requirements, context: PlanContext) -> bool:
         """Let the host be only these types under these requirements; return whether that leaves enough choice.
@@ -199,16 +201,13 @@ class PlannedNode:
         self.requirements = requirements
         self.types &= types & self.spec.table.offered(requirements)
         self._keep_devices(context)
-        self.count_pods(context)
         return bool(self.types) and self.has_choice(self.types, requirements)
 
-    def count_pods(self, context: PlanContext) -> None:
-        """Let rules that look across nodes count the pods of the host where it is to be, as far as that is known."""
-        if context.placed.kept:
-            labels = {HOSTNAME: self.spec.name, **self.under(self.requirements).node.metadata.labels}
-            context.placed.set_node(self.spec.name, Node(ObjectMeta(name=self.spec.name, labels=labels)))
-            for pod in self.pods:
-                context.placed.place(pod.key, PlacedPod(pod, self.spec.name))
+    def count(self, asked: PendingPod, context: PlanContext) -> None:
+        """Let affinity and spread count the host as it is now, and one of its pods."""
+        if context.topology.terms:
+            context.topology.count_host(self.labels)
+            context.topology.count_pod(self.labels, asked)
 
     def reserve_for_daemons(self, context: PlanContext) -> Reserved:
         """Let DaemonSets have their devices before any pod has; return what that came to."""

@@ -2,36 +2,42 @@
 
 The order of hosts is fixed; within one kind the first that takes the pod wins, so that nodes are filled before new ones
 are made. Pods of one class are planned together: a host that refused one of them is not asked again, since a plan only
-ever adds to it.
+ever adds to it. That holds until affinity or spread opens a domain to them.
 """
 
-from collections.abc import Generator, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Generator, Hashable, Iterable, Iterator, Mapping, Sequence
+from itertools import takewhile
 from typing import cast
 
 import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.basics.resources import CPU, PODS
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.inter_pod_affinity import AffinityDomains
 from dra_scheduling.fit.taint_toleration import AVOIDING_EFFECT
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.evaluate_host import evaluate_host, known_refusal, unsuited
-from dra_scheduling.provisioning.evaluate_new_host import evaluate_new_host
+from dra_scheduling.provisioning.existing_nodes import ExistingNodes
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.provisioning.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.known_hosts import KnownHosts
 from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
-from dra_scheduling.provisioning.merge_refusals import NODE_POOL, NOT_FOR_THE_POD, RefusalSource, TriedHosts
-from dra_scheduling.provisioning.nodeclaim_builder import claim_name, extended, written
+from dra_scheduling.provisioning.merge_refusals import NODE_POOL, RefusalSource, TriedHosts
+from dra_scheduling.provisioning.new_hosts import NewHosts
+from dra_scheduling.provisioning.nodeclaim_builder import extended, written
 from dra_scheduling.provisioning.nodepool_limits import Limits
-from dra_scheduling.provisioning.offering_backoff import REASONS, TypeBackoffs
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
-from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.provisioning.plan_rounds import Rounds, Verdict, Verdicts
+from dra_scheduling.provisioning.plan_topology import PoolDomains
+from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
+from dra_scheduling.provisioning.planned_terms import BLOCKS_PLANNED_POD
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.provisioning_result import (
     Nomination,
@@ -40,22 +46,10 @@ from dra_scheduling.provisioning.provisioning_result import (
     unplaced,
     unusable_pools,
 )
-from dra_scheduling.provisioning.reserved_capacity import LeftOffers, ReservedCapacity
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
 NO_NODE_POOL = Refusal(
     reason="NoNodePool", message="there is no NodePool that could make one", wake=ClusterEvent.SUPPLY
-)
-NO_INSTANCE_TYPE = Refusal(
-    reason="NoInstanceType", message="it has no instance types", wake=ClusterEvent.SUPPLY | ClusterEvent.NODE
-)
-LIMIT_REACHED = Refusal(
-    reason="LimitReached", message="its limits are reached", wake=ClusterEvent.SUPPLY | ClusterEvent.NODE
-)
-WRITTEN = Refusal(
-    reason="NodeClaimIsWritten",
-    message="it may still become a node that cannot take the pod",
-    wake=ClusterEvent.SUPPLY | ClusterEvent.NODE,
 )
 
 
@@ -64,7 +58,8 @@ class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
 
     Pods that should have been gone before `overdue`, such text, too, are not counted on to make room. A node made for a
     pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most.
-    `expected` devices count as free.
+    `expected` devices count as free. `existing` has the pods, by UID, that initialized nodes have not refused, each
+    with the node to ask first or an empty name.
     """
 
     now: str = ""
@@ -72,6 +67,7 @@ class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
     gate_seconds: float = 900.0
     budget: SearchBudget = SearchBudget()
     expected: ExpectedDevices = ExpectedDevices()
+    existing: Mapping[str, str] = {}
 
 
 DEFAULT_OPTIONS = PlanOptions()
@@ -125,7 +121,10 @@ class Planner:
         self._situation = situation or PendingChanges.of(cluster, options.overdue, options.expected.nodes)
         self._hosts = Hosts(cluster, options.budget, options.now, self._situation)
         self._limits = limits if limits is not None else Limits(cluster)
-        self._reserved = ReservedCapacity(cluster)
+        self._topology = self._hosts.context.topology
+        self._existing = ExistingNodes(cluster, self._situation, self._hosts, options.budget)
+        self._known = KnownHosts(self._hosts)
+        self.new_hosts = NewHosts(cluster, self._hosts, self._limits)
         self._tried: dict[Hashable, TriedHosts] = {}
         self._opened: dict[str, PoolTemplate] = {}
         self._least: Mapping[str, int] = {}
@@ -150,36 +149,27 @@ class Planner:
         nominations: list[Nomination] = []
         refused: list[Unschedulable | OutOfBudget] = []
         asked: list[PendingPod] = []
-        waiting: dict[str, Unschedulable | OutOfBudget] = {}
         for pod in pods:
             kept = keeper_of(self._cluster, pod)
             if kept is not None:
                 nominations.append(Nomination(pod=pod, node_claim=kept.name))
-                continue
-            found = ask(self._cluster, pod, self._situation.replanning)
-            wrong = found if isinstance(found, Refusal) else self._waits(found)
-            if wrong is not None:
-                refused.append(unplaced(pod, (wrong,)))
-            elif isinstance(found, PendingPod):
+            elif isinstance(found := ask(self._cluster, pod, self._situation.replanning), Refusal):
+                refused.append(unplaced(pod, (found,)))
+            else:
                 asked.append(found)
-        self._least = _least_of(asked)
-        left = sorted(asked, key=planning_order)
-        while left:
-            planned, again = len(nominations), list[PendingPod]()
-            for one in left:
-                before = self._hosts.context.effort.steps
-                placed = self.place(one)
-                yield max(self._hosts.context.effort.steps - before, 1)
-                if isinstance(placed, Nomination):
-                    nominations.append(placed)
-                elif one.is_monotone:
-                    refused.append(unplaced(one.pod, placed))
-                else:
-                    again.append(one)
-                    waiting[one.pod.metadata.uid] = unplaced(one.pod, placed)
-            # Pods that were planned meanwhile may have opened a group of nodes to those that it was closed to.
-            left = again if planned != len(nominations) else []
-            refused += [waiting[one.pod.metadata.uid] for one in again if not left]
+        self._hosts.watch(asked)
+        waits = {one: why for one in asked if (why := self._waits(one)) is not None}
+        refused += [unplaced(one.pod, (why,)) for one, why in waits.items()]
+        left = sorted((one for one in asked if one not in waits), key=planning_order)
+        self._least = _least_of(left)
+        verdicts: Verdicts = {}
+        effort = self._hosts.context.effort
+        before = effort.steps
+        for _ in self._place_in_steps(left, verdicts):
+            yield max(effort.steps - before, 1)
+            before = effort.steps
+        nominations += [one for one in verdicts.values() if isinstance(one, Nomination)]
+        refused += [unplaced(one.pod, why) for one, why in verdicts.items() if not isinstance(why, Nomination)]
         return ProvisioningResult(
             created=tuple(map(self.write, self.opened)),
             extended=tuple(self.joined()),
@@ -197,10 +187,6 @@ class Planner:
             self._cluster, asked, context, now=options.now, gate_seconds=options.gate_seconds
         )
 
-    def left(self, template: PoolTemplate) -> LeftOffers:
-        """Return what a new node of the pool may be, besides what is planned or on its way."""
-        return self._reserved.left(template, self._hosts.all)
-
     @property
     def hosts(self) -> Hosts:
         """The hosts of the plan, with the pods planned for them so far."""
@@ -215,146 +201,111 @@ class Planner:
         """Return the NodeClaim that one of `opened` is to be."""
         return written(host, self._opened[host.spec.name], self._hosts.drivers_of(host))
 
-    def place(self, asked: PendingPod) -> Nomination | tuple[Refusal, ...]:
+    def place(self, asked: PendingPod) -> Verdict:
         """Return where the pod is planned from now on, or what every host has against it."""
-        tried = self._tried.setdefault(asked.group, TriedHosts())
+        return self.place_all((asked,))[asked]
+
+    def place_all(self, pods: Sequence[PendingPod]) -> Verdicts:
+        """Return the verdict on each pod, trying them in this order."""
+        verdicts: Verdicts = {}
+        self._hosts.watch(pods)
+        for _ in self._place_in_steps(pods, verdicts):
+            pass
+        return verdicts
+
+    def _place_in_steps(self, pods: Sequence[PendingPod], verdicts: Verdicts) -> Iterator[None]:
+        if not self._topology.terms:
+            for asked in pods:
+                verdicts[asked] = self._place(asked)
+                yield
+            return
+        rounds = Rounds(self._topology, verdicts)
+        self._note_reachable(pods)
+        earlier = [one for one in pods if self._options.existing.get(one.pod.metadata.uid)]
+        yield from rounds.until_stable(earlier, self._on_earlier_node, id)
+        if not self._topology.spreads:
+            yield from rounds.by_priority(pods, self._place, (PoolDomains.NONE,))
+        elif not (yield from self._without_new_nodes(pods, rounds)):
+            yield from rounds.by_priority(pods, self._place, tuple(PoolDomains))
+
+    def _without_new_nodes(self, pods: Sequence[PendingPod], rounds: Rounds) -> Generator[None, None, bool]:
+        """Plan with the domains of existing nodes alone; undo that and return False if a pod needs a new node."""
+        # Consolidation must not satisfy a spread by removing its domains.
+        if self._situation.in_flight or self._opened or self._topology.loses_domain(self._situation.candidates):
+            return False
+        point, before = len(self._cluster.journal), dict(rounds.verdicts)
+        yield from takewhile(lambda _: not self._opened, rounds.by_priority(pods, self._place, (PoolDomains.NONE,)))
+        reasons = {one.reason for why in rounds.verdicts.values() if not isinstance(why, Nomination) for one in why}
+        if not self._opened and BLOCKS_PLANNED_POD not in reasons:
+            return True
+        self._cluster.journal.rollback(point)
+        rounds.verdicts.clear()
+        rounds.verdicts.update(before)
+        return False
+
+    def _note_reachable(self, pods: Iterable[PendingPod]) -> None:
+        """Find out where pods with affinity could follow the pods that they need."""
+        for asked in {one.group: one for one in pods}.values():
+            for term in asked.domains:
+                if isinstance(term, AffinityDomains) and term.key != HOSTNAME_LABEL and not term.counts.pods:
+                    self._topology.terms[term.identity].reachable.update(self.new_hosts.reachable(asked, term.key))
+
+    def _on_earlier_node(self, asked: PendingPod) -> Verdict:
         self._hosts.context.effort.of_pod = 0
+        node = self._options.existing[asked.pod.metadata.uid]
+        return Nomination(pod=asked.pod, node=node) if self._existing.take_on(node, asked) else ()
+
+    def _place(self, asked: PendingPod) -> Verdict:
+        topology = self._topology
+        self._hosts.context.effort.of_pod = 0
+        if asked.domains or asked.pod.metadata.uid in self._options.existing:
+            if undecided := topology.undecided(asked):
+                return (undecided,)
+            if host := self._existing.take(asked):
+                return Nomination(pod=asked.pod, node=host.spec.name)
+        tried = self._tried.setdefault((topology.group_of(asked), topology.state_for(asked)), TriedHosts())
         self._hosts.context.journal.note(tried.setter())
         for number, variant in enumerate(asked.variants):
             if not variant.avoids and not self._is_avoiding:
                 continue
-            found = self._on_known_host(asked, number, variant, tried) or self._on_new_host(
-                asked, number, variant, tried
-            )
+            found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, variant, tried)
             if found is not None:
                 return found
         told = (*unusable_pools(self._cluster, asked), *tried.merge())
         return told or pools_without_nodes(self._cluster) or (NO_NODE_POOL,)
 
-    def _on_known_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
-        self._hosts.replay_for(asked)
-        for is_plain in (None,) if asked.pod_class.has_devices else (True, False):
-            found = self._among_hosts(asked, number, variant, tried, is_plain=is_plain)
-            if found is not None:
-                return found
+    def _on_known_host(self, asked: PendingPod, first: int, tried: TriedHosts) -> Nomination | None:
+        """Try one variant, then those that only give up preferences about other pods: these never add a node."""
+        wanted = asked.variants[first]
+        for number in range(first, len(asked.variants) if wanted.preferred else first + 1):
+            variant = asked.variants[number]
+            is_alike = variant.terms == wanted.terms and variant.avoids == wanted.avoids
+            if is_alike and (found := self._known.find(asked, number, tried)):
+                return self._take(asked, *found)
         return None
-
-    def _among_hosts(
-        self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts, *, is_plain: bool | None
-    ) -> Nomination | None:
-        context = self._hosts.context
-        place = tried.next_host.get((number, is_plain), 0) if asked.is_monotone else 0
-        while place < len(self._hosts.all):
-            host = self._hosts.all[place]
-            if is_plain is None or host.is_plain is is_plain:
-                placement = known_refusal(host, asked, context) or self._consider(host, asked, variant, context)
-                if isinstance(placement, HostPlacement):
-                    tried.next_host[number, is_plain] = place
-                    return self._take(host, asked, placement, context)
-                if host.spec.origin in {Origin.SETTING_UP, Origin.PLANNED}:
-                    tried.refusals[number, RefusalSource(host.spec.origin.value)] = placement
-            place += 1
-            tried.next_host[number, is_plain] = place
-        return None
-
-    def _consider(
-        self, host: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext
-    ) -> HostPlacement | Refusal:
-        found = evaluate_host(host, asked, variant, context)
-        counts_devices = isinstance(found, HostPlacement) and (
-            found.allotment is not None or context.of_node is not None
-        )
-        if counts_devices and self._hosts.replay(host):
-            found = evaluate_host(host, asked, variant, context)
-        return WRITTEN if isinstance(found, HostPlacement) and host.is_narrowed_by(found) else found
-
-    def _open(self, host: PlannedNode, asked: PendingPod, variant: Variant) -> HostPlacement | Refusal:
-        """Return a placement on a NodeClaim that is not written yet, without devices where the pod needs none."""
-        every, plain = host.types, host.types & host.spec.table.plain
-        if plain and plain != every and not asked.pod_class.has_devices:
-            host.types = plain
-            found = evaluate_new_host(host, asked, variant, self._hosts.context)
-            if isinstance(found, HostPlacement):
-                return found
-            host.types = every
-        return evaluate_new_host(host, asked, variant, self._hosts.context)
 
     def _on_new_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
-        context = self._hosts.context
+        journal = self._cluster.journal
         for template in self._cluster.inventory.templates():
             source = RefusalSource(NODE_POOL, template.name)
-            if (number, source) in tried.refusals and asked.is_monotone:
+            if (number, source) in tried.refusals:
                 continue
-            point = len(context.journal)
-            host = self._new_host(template, asked, variant)
-            placement = host if isinstance(host, Refusal) else self._open(host, asked, variant)
-            if isinstance(host, PlannedNode) and isinstance(placement, HostPlacement):
-                self._hosts.open(host)
-                context.journal.note(self._opened.popitem)
-                self._opened[host.spec.name] = template
-                nomination = self._take(host, asked, placement, context)
-                host.is_plain = not host.types & ~host.spec.table.plain
-                self._limits.opened(template, host, context.journal)
-                return nomination
-            if isinstance(placement, Refusal):
-                if isinstance(host, PlannedNode):
-                    placement = self._beyond_limits(host, asked, variant, placement)
-                    placement = self._with_backoffs(host, asked, variant, placement)
-                    # What its DaemonSets were given is free again: the host is not to be.
-                    context.journal.rollback(point)
-                tried.refusals[number, source] = placement
+            found = self.new_hosts.propose(template, asked, variant)
+            if isinstance(found, Refusal):
+                tried.refusals[number, source] = found
+                continue
+            host, placement = found
+            self._hosts.open(host)
+            journal.note(self._opened.popitem)
+            self._opened[host.spec.name] = template
+            nomination = self._take(asked, host, placement)
+            host.is_plain = not host.types & ~host.spec.table.plain
+            self._limits.opened(template, host, journal)
+            return nomination
         return None
 
-    def _beyond_limits(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
-        """Return that the limits of the NodePool are reached, where a type beyond them would serve the pod."""
-        within, everything = host.types, host.spec.table.everything
-        if within == everything or refusal.reason in NOT_FOR_THE_POD:
-            return refusal
-        host.types = everything & ~within
-        placement = evaluate_new_host(host, asked, variant, self._hosts.context)
-        host.types = within
-        return refusal if isinstance(placement, Refusal) else LIMIT_REACHED
-
-    def _with_backoffs(self, host: PlannedNode, asked: PendingPod, variant: Variant, refusal: Refusal) -> Refusal:
-        """Return the refusal with the types that would serve the pod if they had not failed lately."""
-        backoffs, has_devices = host.spec.backoffs, asked.pod_class.has_devices
-        if refusal.reason in REASONS.values() or not backoffs.among(host.types, has_devices=has_devices):
-            return refusal
-        host.spec = msgspec.structs.replace(host.spec, backoffs=TypeBackoffs())
-        placement = evaluate_new_host(host, asked, variant, self._hosts.context)
-        if isinstance(placement, Refusal) or not backoffs.among(placement.types, has_devices=has_devices):
-            return refusal
-        told = backoffs.describe(placement.types, has_devices=has_devices)
-        return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {told}")
-
-    def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
-        table, used_up, places = self._reserved.left(template, self._hosts.all)
-        spec = HostSpec(
-            name=self._free_name(template, asked.pod),
-            origin=Origin.NEW,
-            table=table,
-            node_pool=template.name,
-            taints=template.taints,
-            min_values=template.min_values,
-            backoffs=self._hosts.backoffs(self._cluster.inventory.table(template)),
-            used_up=used_up,
-        )
-        types = self._limits.within(template, table) if table.everything else 0
-        is_left = bool(places) and template.requirements.conflict(places) is None
-        requirements = template.requirements.narrowed(places) if is_left else template.requirements
-        host = PlannedNode(spec, requirements, types, {})
-        if types:
-            return host
-        nothing = LIMIT_REACHED if table.everything else NO_INSTANCE_TYPE
-        return unsuited(host, asked, variant, self._hosts.context) or nothing
-
-    def _free_name(self, template: PoolTemplate, pod: Pod) -> str:
-        number = 0
-        while (name := claim_name(template.name, pod, number)) in self._cluster.inventory.claims:
-            number += 1
-        return name
-
-    def _take(self, host: PlannedNode, asked: PendingPod, placement: HostPlacement, context: PlanContext) -> Nomination:
+    def _take(self, asked: PendingPod, host: PlannedNode, placement: HostPlacement) -> Nomination:
+        context = self._hosts.context
         host.reserve(asked, placement, context)
         host.is_full = not host.has_room_for(self._least)
         self._hosts.placed(host, asked, placement)

@@ -12,6 +12,8 @@ import msgspec
 from dra_scheduling.basics.requirements import Requirement, merged, on_new_nodes, term_matches
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.preferred_terms import PreferredDomains
+from dra_scheduling.topology.domains import Domains
 
 MAX_VARIANTS = 32
 """So many are tried at most, unless more terms than that are required."""
@@ -19,6 +21,7 @@ WEIGHED = 4
 """Of so many of the heaviest wishes all combinations are tried; lighter ones are given up one by one before."""
 
 Terms = tuple[NodeSelectorTerm, ...]
+Held = tuple[NodeSelectorTerm | Domains, ...]
 
 
 class Variant(msgspec.Struct, frozen=True, kw_only=True):
@@ -26,12 +29,13 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
 
     `requirements` are what it demands of a node without a name, None where no such node can meet it. `terms` say the
     same of a node that has one. `avoids` tells whether nodes with an untolerated `PreferNoSchedule` taint are passed
-    over.
+    over. `preferred` are the preferences about other pods that it holds.
     """
 
     requirements: tuple[Requirement, ...] | None
     terms: tuple[NodeSelectorTerm, ...] = ()
     avoids: bool = True
+    preferred: tuple[Domains, ...] = ()
 
     def within(self, more: Iterable[Requirement]) -> "Variant":
         """Return the variant that demands this, too, of a node without a name."""
@@ -44,7 +48,7 @@ class Variant(msgspec.Struct, frozen=True, kw_only=True):
         return all(term_matches(term, name, labels) for term in self.terms)
 
 
-def variants(pod: Pod, demanded: Iterable[Terms]) -> tuple[Variant, ...]:
+def variants(pod: Pod, demanded: Iterable[Terms], of_pods: Iterable[PreferredDomains] = ()) -> tuple[Variant, ...]:
     """Return the pod's variants in the order in which they are to be tried; all of them hold what rules demand.
 
     Of the terms that a rule demands one is enough, so that every level of wishes is tried with each choice of them.
@@ -52,13 +56,13 @@ def variants(pod: Pod, demanded: Iterable[Terms]) -> tuple[Variant, ...]:
     """
     choices: list[Terms] = list(product(*demanded))
     preferred = pod.spec.affinity.node_affinity.preferred_during_scheduling_ignored_during_execution
-    wished = [level for level in _levels(preferred) if level]
+    wished = [level for level in _levels((*preferred, *of_pods)) if level]
     most = max(MAX_VARIANTS // len(choices) - 2, 0)
     found = [_variant((*choice, *level)) for level in (*wished[:most], ()) for choice in choices]
     return (*found, *(msgspec.structs.replace(one, avoids=False) for one in found[-len(choices) :]))
 
 
-def _levels(preferred: tuple[PreferredSchedulingTerm, ...]) -> Iterator[Terms]:
+def _levels(preferred: Iterable[PreferredSchedulingTerm | PreferredDomains]) -> Iterator[Held]:
     """Yield which wishes are held, from all to none."""
     wished = sorted(preferred, key=lambda term: term.weight, reverse=True)
     for kept in range(len(wished), WEIGHED, -1):
@@ -70,11 +74,13 @@ def _levels(preferred: tuple[PreferredSchedulingTerm, ...]) -> Iterator[Terms]:
         yield tuple(one.preference for one in subset)
 
 
-def _variant(terms: Terms) -> Variant:
+def _variant(held: Held) -> Variant:
+    terms = tuple([one for one in held if isinstance(one, NodeSelectorTerm)])
+    preferred = tuple([one for one in held if not isinstance(one, NodeSelectorTerm)])
     found: list[Requirement] = []
     for term in terms:
         demanded = on_new_nodes(term)
         if demanded is None:
-            return Variant(requirements=None, terms=terms)
+            return Variant(requirements=None, terms=terms, preferred=preferred)
         found += demanded
-    return Variant(requirements=merged(found), terms=terms)
+    return Variant(requirements=merged(found), terms=terms, preferred=preferred)

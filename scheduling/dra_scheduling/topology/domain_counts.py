@@ -112,6 +112,10 @@ class DomainCounts:
         """Return the smallest number of pods in a domain."""
         return min(self._histogram, default=0) if len(self.pods) == len(self.domains) else 0
 
+    def most(self) -> int:
+        """Return the largest number of pods in a domain."""
+        return max(self._histogram, default=0)
+
     def emptiest(self) -> str:
         """Return the first domain by name among those with the fewest pods. There must be a domain."""
         if self._emptiest is None or self._emptiest[0] != self._nodes.revision:

@@ -4,7 +4,7 @@ Neither keeps a verdict. Both read the present counts, so they are right after a
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Hashable, Mapping
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.model.pods import Pod
@@ -26,6 +26,16 @@ class Domains(ABC):
     def __init__(self, topology: ClusterTopology, key: str, query: CountQuery, missing: Refusal | None = None) -> None:
         self.key, self.missing = key, missing
         self._topology, self._query = topology, query
+
+    @property
+    def identity(self) -> Hashable:
+        """A value that is equal for equal verdicts, whichever class of pods they were prepared for."""
+        return self._query
+
+    @property
+    def counts(self) -> DomainCounts:
+        """The present counts, nominated pods included."""
+        return self._topology.counts(self._query, self._topology.layers[0])
 
     def allows(self, value: str) -> bool:
         """Whether the domain is open, both with and without nominated pods."""
@@ -55,7 +65,7 @@ class Domains(ABC):
 
     def count(self, value: str) -> int:
         """Return the number of counted pods in the domain, nominated ones included."""
-        return self._layers()[0].of(value)
+        return self.counts.of(value)
 
     def selects(self, pod: Pod) -> bool:
         """Whether the pod is counted once it is placed."""

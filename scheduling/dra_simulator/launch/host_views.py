@@ -153,6 +153,7 @@ class Surveyor:
         self._cluster = cluster
         self._asked = asked
         self._planner = Planner(cluster, PlanOptions(now=now))
+        self._planner.hosts.watch((asked,))
         self._limits = Limits(cluster)
 
     def hosts(self) -> Iterator[HostView]:
@@ -165,7 +166,7 @@ class Surveyor:
 
     def types_of(self, template: PoolTemplate) -> Iterator[TypeView]:
         """Yield what each type of the NodePool's node class says, by name."""
-        table = self._planner.left(template).table
+        table = self._planner.new_hosts.left(template).table
         within = self._limits.within(template, table)
         backoffs = self._planner.hosts.backoffs(self._cluster.inventory.table(template))
         for number, machine in enumerate(table.machines):
@@ -217,8 +218,9 @@ class Surveyor:
             variant = with_volumes[0]
         found += host.label_refusals(variant)
         node.requirements = host.requirements
-        if isinstance(closed := in_open_domains(node, asked, variant), Refusal):
-            found.append(closed)
+        choices = list(in_open_domains(node.labels, asked, variant, context.topology))
+        if len(closed := [one for one in choices if isinstance(one, Refusal)]) == len(choices):
+            found.append(closed[0])
         found += host.type_refusals(variant)
         host.select(node.kind_of(asked.pod_class.extended), bit, host.requirements)
         found += [refusal for _, refusal in resource_refusals(asked.pod_class.resource_checks, host)]

@@ -496,3 +496,11 @@
   slices: [{pool: net, driver: b, node: {zone: z1}, devices: [x]}]
   pods: {p: {wants: [{name: r, class: b}]}}
   refuses: {p: too few values would remain possible}
+
+- name: overhead, init containers and the number of pods take room
+  types: {t: {pods: 2}}
+  pods:
+    a: {spec: {overhead: {cpu: "5"}}}
+    b: {spec: {initContainers: [{name: init, resources: {requests: {cpu: "5"}}}]}}
+    c: {count: 3}
+  makes: [{pods: [a, c-00]}, {pods: [b, c-01]}, {pods: [c-02]}]

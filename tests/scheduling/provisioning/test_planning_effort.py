@@ -113,3 +113,24 @@ def test_a_pod_that_takes_too_long_holds_up_no_other() -> None:
 
     assert [(type(one), one.pod.metadata.name) for one in result.refused] == [(OutOfBudget, "slow")]
     assert [one.pod.metadata.name for one in result.nominations] == ["quick"]
+
+
+WEB = {"app": "web"}
+TERMS: Json = {
+    "spread by zone": {"spread": [{"by": "zone", "of": WEB}]},
+    "spread by zone and hostname": {"spread": [{"by": "zone", "of": WEB}, {"by": "host", "of": WEB}]},
+    "anti-affinity by hostname": {"anti": [{"by": "host", "of": WEB}]},
+    "affinity by zone": {"affinity": [{"by": "zone", "of": WEB}]},
+    "preferred anti-affinity": {"anti": [{"by": "host", "of": WEB, "weight": 1}]},
+}
+
+
+@pytest.mark.parametrize("terms", TERMS.values(), ids=TERMS)
+@pytest.mark.parametrize("classes", [1, 300])
+def test_affinity_and_spread_cost_a_few_questions_for_each_pod(terms: Json, classes: int) -> None:
+    pods = {f"p{number:03}": {"cpu": f"{3000 + number % classes}m", "labels": WEB, **terms} for number in range(300)}
+
+    result = effort({"types": {"t": {"zones": ["z1", "z2", "z3"]}}, "pods": pods})
+
+    assert len(result.nominations) == len(pods)
+    assert result.questions <= 4 * len(pods)

@@ -1,11 +1,10 @@
-"""Initialized nodes as hosts of a simulation, created lazily, the best for a pod class first."""
+"""Initialized nodes as hosts of a plan, created lazily, the best for a pod class first."""
 
 from collections.abc import Hashable, Iterator
 from itertools import chain
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.hosts import Hosts, there
@@ -15,15 +14,12 @@ from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 
 
 class ExistingNodes:
-    """The nodes that take moved pods. Only those are asked that the statement finds for the pod's class."""
+    """The nodes that take moved pods, or pods for which the plan opens a domain. The ranking says which to ask."""
 
-    __slots__ = ("_budget", "_cluster", "_hosts", "_last", "_left", "_situation", "_statement", "_there")
+    __slots__ = ("_budget", "_cluster", "_hosts", "_last", "_left", "_situation", "_there")
 
-    def __init__(
-        self, cluster: Cluster, statement: Statement, situation: PendingChanges, hosts: Hosts, budget: SearchBudget
-    ) -> None:
+    def __init__(self, cluster: Cluster, situation: PendingChanges, hosts: Hosts, budget: SearchBudget) -> None:
         self._cluster = cluster
-        self._statement = statement
         self._situation = situation
         self._hosts = hosts
         self._budget = budget
@@ -33,23 +29,32 @@ class ExistingNodes:
 
     def take(self, asked: PendingPod) -> PlannedNode | None:
         """Return the node that takes the pod from now on, None if there is none."""
-        self._hosts.replay_for(asked)
-        # A node that refused one of a monotone group refuses the others: a plan only ever adds to it.
-        if asked.group not in self._left or not asked.is_monotone:
-            self._left[asked.group] = self._statement.evaluate(asked.pod_class, self._budget)
-        names = self._left[asked.group]
-        for name in chain(self._last.pop(asked.group, ()), names):
-            host = self._host(name)
-            placement = self._placement(host, asked) if host is not None else None
-            if host is not None and placement is not None:
-                host.reserve(asked, placement, self._hosts.context)
-                self._hosts.placed(host, asked, placement)
-                self._last[asked.group] = (name,) if asked.is_monotone else ()
+        # A node that refused one pod of a group refuses the others until a domain opens: a plan only adds to it.
+        topology = self._hosts.context.topology
+        group = topology.group_of(asked), topology.state_for(asked)
+        self._hosts.context.journal.note(self._left.clear)
+        if group not in self._left:
+            self._left[group] = self._cluster.statement().evaluate(asked.pod_class, self._budget)
+            self._last.pop(group, None)
+        for name in chain(self._last.pop(group, ()), self._left[group]):
+            if host := self.take_on(name, asked):
+                self._last[group] = (name,)
                 return host
         return None
 
+    def take_on(self, name: str, asked: PendingPod) -> PlannedNode | None:
+        """Return this node if it takes the pod from now on."""
+        self._hosts.replay_for(asked)
+        host = self._host(name)
+        placement = self._placement(host, asked) if host is not None else None
+        if host is None or placement is None:
+            return None
+        host.reserve(asked, placement, self._hosts.context)
+        self._hosts.placed(host, asked, placement)
+        return host
+
     def _host(self, name: str) -> PlannedNode | None:
-        if name in self._situation.closed:
+        if name in self._situation.closed or name not in self._cluster.nodes:
             return None
         host = self._there.get(name)
         if host is None:

@@ -1,0 +1,79 @@
+"""Remembers why plans refused pods, until something changes that could give another answer."""
+
+from collections.abc import Mapping
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.plan_batch import PlanRefused
+from dra_scheduling.model.base import Value
+
+
+class KeptRefusal(Value, frozen=True, kw_only=True):
+    """What a plan held against a pod; with `is_current` nothing has changed since that could help the pod."""
+
+    refused: PlanRefused
+    is_current: bool
+    since: float
+
+
+class _Refusal(msgspec.Struct, frozen=True, kw_only=True):
+    """What a plan held against a pod; it holds until supply changes, and for a while only."""
+
+    refused: PlanRefused
+    revision: tuple[int, ...]
+    since: float
+
+
+class PlanRefusals:
+    """The last refusal of each pod, by UID."""
+
+    def __init__(self, cluster: Cluster, state: Mapping[str, KeptRefusal]) -> None:
+        self._cluster = cluster
+        self._supply = self._domains = 0
+        self._refusals: dict[str, _Refusal] = {}
+        for kept in state.values():
+            self.keep(kept)
+
+    def __bool__(self) -> bool:
+        return bool(self._refusals)
+
+    @property
+    def state(self) -> dict[str, KeptRefusal]:
+        """All refusals."""
+        return {uid: self._kept(one) for uid, one in self._refusals.items()}
+
+    def get(self, uid: str) -> KeptRefusal | None:
+        """Return the pod's refusal."""
+        found = self._refusals.get(uid)
+        return None if found is None else self._kept(found)
+
+    def keep(self, kept: KeptRefusal) -> None:
+        """Store a refusal."""
+        revision = self._revision_for(kept.refused) if kept.is_current else ()
+        self._refusals[kept.refused.pod.metadata.uid] = _Refusal(
+            refused=kept.refused, revision=revision, since=kept.since
+        )
+
+    def drop(self, uid: str) -> None:
+        """Forget the pod's refusal."""
+        self._refusals.pop(uid, None)
+
+    def changed(self, change: ClusterEvent) -> None:
+        """Outdate the refusals that a change of these kinds could lift."""
+        self._supply += bool(change & (ClusterEvent.SUPPLY | ClusterEvent.CLASSES))
+        self._domains += ClusterEvent.DOMAINS in change
+
+    def _kept(self, one: _Refusal) -> KeptRefusal:
+        is_current = one.revision == self._revision_for(one.refused)
+        return KeptRefusal(refused=one.refused, is_current=is_current, since=one.since)
+
+    def _revision_for(self, refused: PlanRefused) -> tuple[int, ...]:
+        """Return what changes with the supply of the pod: devices that many nodes reach are there for new ones, too."""
+        cluster, wake = self._cluster, refused.wake
+        return (
+            self._supply,
+            cluster.changes.upheavals if wake & (ClusterEvent.DEVICES | ClusterEvent.SLICES) else 0,
+            self._domains + cluster.topology.openings if wake & ClusterEvent.DOMAINS else 0,
+        )
