@@ -7,6 +7,7 @@ from dra_cases.behaviours import ROOT, names_in
 from dra_cases.catalogue import Entry, entries, entry_of, listed
 from dra_cases.catalogue_runner import differences
 
+LINES = 319
 ONE_PORT_TAKEN = {"nodes": {"a": {}, "b": {}}, "pods": {"web": {"runs": "a", "ports": [80]}}, "pod": {"ports": [80]}}
 
 
@@ -15,6 +16,10 @@ def test_a_plugin_answers_as_the_case_says(entry: Entry) -> None:
     found = list(differences(entry))
 
     assert not found, "\n".join(found)
+
+
+def test_every_line_is_shown_decided_otherwise_or_not_offered() -> None:
+    assert {line for entry in entries() for line in entry.lines} == set(range(1, LINES + 1))
 
 
 @pytest.mark.parametrize("place", sorted({place for one in entries() for place in listed(one.shown_by)}))
