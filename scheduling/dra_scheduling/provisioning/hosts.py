@@ -1,6 +1,6 @@
 """The hosts that there are before anything new is made, and what is planned for them already."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 import msgspec
 
@@ -66,7 +66,7 @@ class Hosts:
             self.all.append(host)
         self._shares_devices = any(True for _ in cluster.pools.wide())
 
-    def watch(self, pods: Iterable[PendingPod]) -> None:
+    def watch(self, pods: Sequence[PendingPod]) -> None:
         """Make the terms of pods known before hosts are asked about them. The first term starts all counting."""
         topology = self.context.topology
         is_counting = bool(topology.terms)

@@ -11,6 +11,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirement, on_new_nodes
 from dra_scheduling.provisioning.host_labels import HostLabels, pinned
 from dra_scheduling.provisioning.host_refusals import as_host_refusal
+from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.plan_topology import PlanTopology
 from dra_scheduling.provisioning.pod_requirements import Variant
@@ -51,16 +52,18 @@ class DomainChoices:
         """Yield what a term of the plan depends on once the pod is on the host."""
         topology = self._topology
         yield from (one.key for one in self.required)
-        yield from (one.domains.key for one in topology.selecting(self._asked.pod))
+        # A written NodeClaim cannot be pinned, and a preference is no reason to pass it over.
+        can_pin = host.spec.origin is Origin.NEW
+        yield from (one.domains.key for one in topology.selecting(self._asked.pod) if can_pin or one.is_required)
         if not topology.is_new(host):
             return
         for daemon, pod in topology.daemons(host):
             yield from (one for term in daemon.terms for one in term)
             yield from (one.domains.key for one in topology.selecting(pod))
-        for partition, spread in {one.partition: one for one in topology.spreads}.items():
+        for partition in topology.spreads:
             yield from _inclusion_requirements(partition)
-            if any(value not in spread.counts.domains for value in host.values(spread.key)):
-                yield spread.key
+            if partition.key and any(topology.adds_domain(partition, one) for one in host.values(partition.key)):
+                yield partition.key
 
     def decide(self, host: HostLabels, questions: Sequence[Question], variant: Variant) -> Iterator[Variant | Refusal]:
         """Yield the verdict on each way to answer the questions."""
@@ -95,7 +98,7 @@ class DomainChoices:
             sum(not one.allows(value) for one in self.required if one.key == key),
             -sum(one.reachable[value] for one in topology.selecting(asked.pod) if one.domains.key == key),
             sum(one.preference(value) for one in own),
-            any(value not in one.counts.domains for one in topology.spreads if one.key == key),
+            any(topology.adds_domain(one, value) for one in topology.spreads if one.key == key),
         )
 
 

@@ -21,7 +21,7 @@ from dra_scheduling.provisioning.host_labels import HostLabels, present_name
 from dra_scheduling.provisioning.host_refusals import host_refusal
 from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.pending_pod import PendingPod
-from dra_scheduling.provisioning.planned_terms import PlannedTerm, planned_term
+from dra_scheduling.provisioning.planned_terms import PlannedTerm, TermIndex, planned_term
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.topology.node_sets import Partition
 from dra_scheduling.topology.placed_pods import PlacedPod
@@ -42,10 +42,12 @@ class PlanTopology:
     def __init__(self, cluster: Cluster) -> None:
         self.terms: dict[Hashable, PlannedTerm] = {}
         self.pool_domains = PoolDomains.NONE
+        self.spreads: dict[Partition, list[PlannedTerm]] = {}
+        """The spread constraints among the terms, by the nodes that are their domains."""
         self._cluster, self._topology, self._journal = cluster, cluster.topology, cluster.journal
         self._daemons: dict[ObjectKey, Pod] = {}
         self._counted: dict[str, None] = {}
-        self._selecting: dict[ObjectKey, list[PlannedTerm]] = {}
+        self._index = TermIndex(())
         self._offered: dict[str, frozenset[str]] = {}
 
     def expect_daemons(self) -> None:
@@ -55,7 +57,7 @@ class PlanTopology:
                 self._topology.terms.count_pending(terms, 1)
                 self._journal.note(partial(self._topology.terms.count_pending, terms, -1))
 
-    def watch(self, pods: Iterable[PendingPod]) -> list[PlannedTerm]:
+    def watch(self, pods: Sequence[PendingPod]) -> list[PlannedTerm]:
         """Add the required and preferred terms of the pods; return those that are new."""
         wanted = {one.identity: one for pod in pods for one in (*pod.domains, *pod.preferred)}
         new = {
@@ -64,23 +66,21 @@ class PlanTopology:
         if new:
             self._journal.note(partial(self._set_terms, self.terms))
             self._set_terms(self.terms | new)
+        for domains in (one for pod in pods for one in pod.domains):
+            self.terms[domains.identity].is_required = True
         return list(new.values())
 
-    @property
-    def spreads(self) -> list[SpreadDomains]:
-        """The spread constraints among the terms."""
-        return [one.domains for one in self.terms.values() if isinstance(one.domains, SpreadDomains)]
+    def adds_domain(self, partition: Partition, value: str | None) -> bool:
+        """Whether a node with this value would be the first of its domain."""
+        return value is not None and value not in self._topology.nodes.table(partition).members
 
     def loses_domain(self, removed: Iterable[Node]) -> bool:
         """Whether one of these nodes was the last of its domain in a spread."""
-        values = ((one, one.partition.domain_of(node)) for node in removed for one in self.spreads)
-        return any(value is not None and value not in one.counts.domains for one, value in values)
+        return any(self.adds_domain(one, one.domain_of(node)) for node in removed for one in self.spreads)
 
     def selecting(self, pod: Pod) -> list[PlannedTerm]:
         """Return the terms that count the pod."""
-        if pod.key not in self._selecting:
-            self._selecting[pod.key] = [one for one in self.terms.values() if one.domains.selects(pod)]
-        return self._selecting[pod.key]
+        return self._index.selecting(pod)
 
     def group_of(self, asked: PendingPod) -> Hashable:
         """Return what the pod shares with those that get the same answers in this plan."""
@@ -148,7 +148,10 @@ class PlanTopology:
             self.count_host(host)
         own = next(filter(None, (self.refusal_of(one, node.metadata.labels.get(one.key)) for one in required)), None)
         self._journal.rollback(point)
-        guards = self.terms.values() if is_new else self.selecting(pod)
+        guards = [term for one in (pod, *daemons) for term in self.selecting(one)]
+        for partition, terms in self.spreads.items() if is_new else ():
+            if self.adds_domain(partition, partition.domain_of(node)):
+                guards += terms
         return own or next(filter(None, (one.refusal(node, (pod, *daemons)) for one in guards)), None)
 
     def state(self, terms: Iterable[Domains]) -> Hashable:
@@ -194,7 +197,11 @@ class PlanTopology:
         return [pod for daemon, pod in self.daemons(host) if any(map(is_met, daemon.terms))]
 
     def _set_terms(self, terms: dict[Hashable, PlannedTerm]) -> None:
-        self.terms, self._selecting, self._daemons = terms, {}, {}
+        self.terms, self._index = terms, TermIndex(terms.values())
+        self.spreads, self._daemons = {}, {}
+        for term in terms.values():
+            if isinstance(term.domains, SpreadDomains):
+                self.spreads.setdefault(term.domains.partition, []).append(term)
         for key, daemon in sorted(self._cluster.inventory.daemon_sets.items()) if terms else ():
             pod = replace(daemon.pod, metadata=replace(daemon.pod.metadata, name=f"{key.name} (DaemonSet)"))
             if self.selecting(pod):

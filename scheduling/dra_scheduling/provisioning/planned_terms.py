@@ -5,7 +5,7 @@ before it have to hold even then.
 """
 
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -15,6 +15,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.host_refusals import host_refusal
 from dra_scheduling.topology.domains import Domains
+from dra_scheduling.topology.pod_selectors import SelectorIndex
+from dra_scheduling.topology.pod_terms import AffinityTerm, terms_of
 
 BLOCKS_PLANNED_POD = "BlocksPlannedPod"
 Minimum = Callable[[SpreadDomains], int]
@@ -26,6 +28,8 @@ class PlannedTerm:
 
     def __init__(self, domains: Domains, journal: Journal) -> None:
         self.domains = domains
+        self.is_required = False
+        """Whether any pod requires the term; others only prefer it."""
         self.reachable: Counter[str] = Counter()
         """For affinity: how many groups of pods with the term could get a new node in each domain."""
         self.undecided: Refusal | None = None
@@ -86,6 +90,29 @@ class PlannedSpread(PlannedTerm):
         if not spread.minimum or counts.most() <= skew + selected:
             return None
         return next((pod for domain, pod in self._owners.items() if counts.of(domain) > skew + selected), None)
+
+
+class TermIndex:
+    """Finds the terms that count a pod without trying all of them."""
+
+    def __init__(self, terms: Iterable[PlannedTerm]) -> None:
+        self._terms = list(terms)
+        self._by_selector = SelectorIndex[int]()
+        self._by_owner: dict[AffinityTerm, int] = {}
+        self._found: dict[ObjectKey, list[PlannedTerm]] = {}
+        for number, term in enumerate(self._terms):
+            if isinstance(counted := term.domains.counted, AffinityTerm):
+                self._by_owner[counted] = number
+            else:
+                self._by_selector.add(number, counted.selectors[0])
+
+    def selecting(self, pod: Pod) -> list[PlannedTerm]:
+        """Return the terms that count the pod, in their order."""
+        if pod.key not in self._found:
+            own = {self._by_owner[one] for one in terms_of(pod).anti_affinity if one in self._by_owner}
+            candidates = (self._terms[number] for number in sorted(own.union(self._by_selector.candidates(pod))))
+            self._found[pod.key] = [one for one in candidates if one.domains.selects(pod)]
+        return self._found[pod.key]
 
 
 def planned_term(domains: Domains, journal: Journal, minimum: Minimum) -> PlannedTerm:

@@ -6,9 +6,8 @@ from typing import NamedTuple
 from dra_scheduling.fit.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_topology_spread import SpreadDomains
-from dra_scheduling.topology.domain_counts import CountQuery, SelectedPods
+from dra_scheduling.topology.domain_counts import SelectedPods
 from dra_scheduling.topology.domains import Domains
-from dra_scheduling.topology.node_sets import Partition
 from dra_scheduling.topology.pod_terms import terms_of
 
 SOFT_SPREAD_WEIGHT = 100
@@ -29,8 +28,9 @@ def preferred_terms(pod_class: PodClass) -> Iterator[PreferredDomains]:
         if term.weight > 0:
             yield PreferredDomains(term.weight, AffinityDomains(topology, term.key, pod, (term,)))
         else:
-            query = CountQuery(SelectedPods.of_affinity(term), Partition(term.key))
-            yield PreferredDomains(-term.weight, AntiAffinityDomains(topology, term.key, query))
+            yield PreferredDomains(
+                -term.weight, AntiAffinityDomains(topology, term.key, SelectedPods.of_affinity(term))
+            )
     if pod.spec.topology_spread_constraints or topology.args.default_constraints:
         soft = topology.spread_of(pod).soft_spread
         yield from (PreferredDomains(SOFT_SPREAD_WEIGHT, SpreadDomains(topology, one, soft, pod_class)) for one in soft)

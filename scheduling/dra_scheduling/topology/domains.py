@@ -9,7 +9,7 @@ from collections.abc import Collection, Hashable, Mapping
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.cluster_topology import ClusterTopology
-from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, toggle
+from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, SelectedPods, toggle
 from dra_scheduling.topology.node_sets import NodeMask, Partition
 from dra_scheduling.topology.pod_selectors import Labels
 from dra_scheduling.topology.pod_terms import AffinityTerm, terms_of
@@ -31,6 +31,11 @@ class Domains(ABC):
     def identity(self) -> Hashable:
         """A value that is equal for equal verdicts, whichever class of pods they were prepared for."""
         return self._query
+
+    @property
+    def counted(self) -> SelectedPods | AffinityTerm:
+        """The pods that are counted: selected ones, or those that have a term."""
+        return self._query.pods
 
     @property
     def counts(self) -> DomainCounts:

@@ -219,3 +219,9 @@
   pods: {<<: *rollout, x: {}, z: {}}
   makes: [{pods: [w, z]}]
   joins: {n1: [x]}
+
+- name: a pod with a soft constraint joins a NodeClaim whose zone is open
+  types: *zones
+  nodeclaims: {earlier: {types: [t]}}
+  pods: {w: {labels: *web, spread: [*soft]}}
+  joins: {earlier: [w]}

@@ -9,8 +9,8 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.random_demands import SEEDS, ZONES, random_supply, random_world
 from dra_cases.turns import NOW
-from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeRequirement
@@ -48,7 +48,7 @@ def only(key: str, value: str) -> NodeRequirement:
 
 def planned(world: Json, *claims: NodeClaim) -> SimulatedCluster:
     objects = map(read, (*standard_classes(), *manifests(world)))
-    loop = SimulatedCluster((*claims, *objects), DEFAULT_FEATURES, (), NOW)
+    loop = SimulatedCluster((*claims, *objects), DEFAULT_SETTINGS, (), NOW)
     loop.run()
     return loop
 
