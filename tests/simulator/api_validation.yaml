@@ -84,7 +84,6 @@ refused:
   - 'nodeSelector: {k: not a value}'
   - 'volumes: [<2|{name: v, emptyDir: {}}>]'
   - 'volumes: [{name: v, persistentVolumeClaim: {}}]'
-  - 'volumes: [{name: v, ephemeral: {}}]'
   - 'volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce]}}}}]'
   - 'topologySpreadConstraints: [<2|{topologyKey: z, maxSkew: 1, whenUnsatisfiable: ScheduleAnyway}>]'
   affinity:

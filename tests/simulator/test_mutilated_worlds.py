@@ -11,6 +11,9 @@ from hypothesis import strategies as st
 
 from dra_cases.command import Ended, as_list, dra
 from dra_cases.mutilation import Json, mutilated
+from dra_scheduling.wire import write
+from dra_simulator.complete import complete
+from dra_simulator.load import Loaded, Manifest
 
 
 class World(NamedTuple):
@@ -58,6 +61,15 @@ def test_the_world_is_sound_before_it_is_mutilated(world: World) -> None:
     assert devices_by_pod(ended)["sound"] == ["d0"]
     assert "victim" in devices_by_pod(ended)
     assert run(objects, "check", "-").code == 0
+
+
+@each_world
+def test_a_dump_of_the_world_has_the_same_outcome_and_no_errors(world: World) -> None:
+    stored = complete(Loaded(manifests=tuple(Manifest(file="f", raw=raw) for raw in world.objects))).objects
+    dump = [write(value) for value in stored]
+
+    assert run(dump, "simulate", "-") == run(world.objects, "simulate", "-")
+    assert run(dump, "check", "-").code == 0
 
 
 @each_world

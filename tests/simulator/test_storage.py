@@ -162,3 +162,4 @@ def test_without_its_node_a_pod_can_move_only_within_the_zone_of_its_volume(zone
     result = simulated([*storage, running, manifests.node("new", labels={ZONE: zone})], "--without-node", "a1")
 
     assert [one["node"] for one in result["withoutNodes"]["moves"]] == moves
+    assert moves or 'node affinity: volume "data" (PVC data, PV old)' in result["withoutNodes"]["stuck"][0]["message"]

@@ -71,5 +71,6 @@ POD_VOLUMES = all_of(
     unique("volumes.*.name"),
     at("volumes.*", required("name", DNS_LABEL)),
     at("volumes.*.persistentVolumeClaim", required("claimName")),
-    at("volumes.*.ephemeral", required("volumeClaimTemplate", VOLUME_CLAIM)),
+    # The server requires the template, but `dra dump` leaves it out.
+    at("volumes.*.ephemeral.volumeClaimTemplate", VOLUME_CLAIM),
 )

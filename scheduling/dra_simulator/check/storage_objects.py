@@ -45,15 +45,19 @@ class StorageChecks:
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield the claims that the pod lacks, and what is wrong with those that are created from its templates."""
+        if pod.is_finished or pod.metadata.is_deleting:
+            return
         paths = {volume.name: f"$.spec.volumes[{number}]" for number, volume in enumerate(pod.spec.volumes)}
         for use in volume_claims(pod):
             claim, path = self._book.claims.get(use.key), paths[use.volume]
-            if claim is None and not use.is_ephemeral:
+            if claim is None and use.is_ephemeral:
+                yield warning(f"{path}.ephemeral", f"expected a volumeClaimTemplate, or the claim {use.key}")
+            elif claim is None:
                 others = in_short(self._namespaces[use.key.name], SHOWN_NAMES)
                 hint = f"; a pod cannot use the one in namespace {others}" if others else ""
                 message = f"expected a PersistentVolumeClaim of the input, got {use.key}{hint}"
                 yield warning(f"{path}.persistentVolumeClaim.claimName", message)
-            elif claim is not None and subject_of(claim) not in self._files:
+            elif subject_of(claim) not in self._files:
                 for one in self._of_claim(claim):
                     yield Remark(one.severity, path, f"claim {use.key.name} from its template: {one.message}")
 

@@ -2,8 +2,17 @@
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import Refusal, one_line
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Move, WhatIf, WhatIfOptions, simulate_without
+from dra_scheduling.disruption.disruption_view import DisruptionView
+from dra_scheduling.disruption.simulate_scheduling import Stuck
+from dra_scheduling.fit.evaluate import Evaluator
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.volumes.pod_volumes import with_claim_names
 from dra_scheduling.wire import write
 from dra_simulator.launch.host_tables import claims_table, price_text
 from dra_simulator.launch.simulated_provider import Catalogue
@@ -22,7 +31,32 @@ def what_if(cluster: Cluster, nodes: Sequence[str], now: str) -> WhatIf:
     ]
     if problems:
         raise UnusableInputError(*problems)
-    return simulate_without(cluster, nodes, WhatIfOptions(now=now))
+    found = simulate_without(cluster, nodes, WhatIfOptions(now=now))
+    return replace(found, stuck=_with_node_refusals(cluster, found)) if found.stuck else found
+
+
+def _with_node_refusals(cluster: Cluster, found: WhatIf) -> tuple[Stuck, ...]:
+    """Return the stuck pods with what the remaining nodes have against each. A plan only says why no node is made."""
+    view = DisruptionView(cluster)
+    moved = [pod for node in found.nodes for pod in view.moving_from(node)]
+    with cluster.statement() as statement:
+        replanning = view.take_away(statement, frozenset(found.nodes), moved).replanning
+        return tuple(_explained(cluster, one, ask(cluster, one.pod, replanning)) for one in found.stuck)
+
+
+def _explained(cluster: Cluster, stuck: Stuck, asked: PendingPod | Refusal) -> Stuck:
+    if isinstance(asked, Refusal) or not cluster.nodes:
+        return stuck
+    ranking = asked.pod_class.ranking
+    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    evaluate = Evaluator(asked.pod_class, cluster.nodes, devices, changes=cluster.changes).evaluate
+    ranking.refresh(cluster.nodes, cluster.changes, evaluate)
+    if (best := ranking.best(cluster.changes, evaluate)) is not None:
+        on_nodes = f"node {best} would fit, but is needed by other pods or cannot be relied on"
+    else:
+        summary = ranking.summary()
+        on_nodes = one_line(with_claim_names(cluster.volumes, stuck.pod, summary.folded), summary.nodes)
+    return Stuck(stuck.pod, f"{on_nodes}; no new node: {stuck.message}")
 
 
 def what_if_in_plain_values(found: WhatIf) -> dict[str, object]:

@@ -124,3 +124,6 @@ a new node can have devices in the zone of the volume:
   pools: {default: {}}
   types: {gpu: {zones: [b], devices: {a: 1}}}
   finds: []
+an ephemeral volume without a template:
+  pods: {web: {volumes: [{name: tmp, ephemeral: {}}]}}
+  finds: ["warning * $.spec.volumes[0].ephemeral: expected a volumeClaimTemplate, or the claim default/web-tmp"]
