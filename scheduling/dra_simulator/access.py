@@ -2,11 +2,13 @@
 
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 import yaml
 from pykube import HTTPClient, KubeConfig
 from pykube.exceptions import KubernetesError
 
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.kinds import REGISTRY, ApiKind
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, read
@@ -40,20 +42,21 @@ class LiveCluster:
             raise _unusable("kubeconfig", f"expected the YAML of a kubeconfig: {error}") from error
         self.skipped: list[InputProblem] = []
 
-    def objects(self) -> Iterator[KubernetesObject]:
-        """Yield everything, kind by kind. What cannot be read is noted in `skipped`, as a scheduler would pass it over.
+    def objects(self, *only: type[KubernetesObject]) -> Iterator[KubernetesObject]:
+        """Yield the objects of these kinds, by default of all. What cannot be read is noted in `skipped`.
 
         Raises `UnusableInputError` where the server cannot be reached or refuses.
         """
-        for kind in REGISTRY:
+        for kind in (one for one in REGISTRY if not only or one.model in only):
             for raw in self._list(kind, kind.api_versions):
+                (raw.get("metadata", {}).get("annotations") or {}).pop(LAST_APPLIED_ANNOTATION, None)
                 try:
                     # Objects of a former version look the same.
                     yield read({**raw, "apiVersion": kind.api_versions[0], "kind": kind.name})
                 except InvalidObjectError as error:
                     self.skipped.append(InputProblem("cluster", error.subject, error.path, error.problem))
 
-    def _list(self, kind: ApiKind, versions: Sequence[str]) -> Iterator[Mapping[str, object]]:
+    def _list(self, kind: ApiKind, versions: Sequence[str]) -> Iterator[Mapping[str, Any]]:
         following, plural = "", kind.plural
         while True:
             parameters = {"limit": PAGE, **({"continue": following} if following else {})}

@@ -83,14 +83,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     _add_scheduler_names(simulate)
     _add_topology_args(simulate)
     _add_now(simulate, "that of the dump, or else just after the last object was created")
-    simulate.add_argument(
-        "--scoring",
-        dest="profile",
-        type=_scoring,
-        metavar="PROFILE[,RULE=WEIGHT...]",
-        default="pack",
-        help="how to choose between nodes: pack or kube (default: pack, as the operator's DRA_SCORING)",
-    )
+    _add_scoring(simulate)
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
     simulate.add_argument("--explain", metavar="POD", help="tell the whole story of one pod (NAME or NAMESPACE/NAME)")
     simulate.add_argument("--trace", metavar="FILE", help="write each step of the search to a file, as JSON lines")
@@ -142,6 +135,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     explain.add_argument("what", choices=["pod"], help="the kind of object")
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
     _add_gates(explain)
+    _add_scoring(explain)
     _add_scheduler_names(explain)
     _add_topology_args(explain)
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
@@ -275,6 +269,17 @@ def _moment(text: str) -> str:
     if not found:
         raise argparse.ArgumentTypeError(f"{EXPECTED_TIME}, got {text!r}")
     return found
+
+
+def _add_scoring(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
+        "--scoring",
+        dest="profile",
+        type=_scoring,
+        metavar="PROFILE[,RULE=WEIGHT...]",
+        default="pack",
+        help="how to choose between nodes: pack or kube (default: pack, as the operator's DRA_SCORING)",
+    )
 
 
 def _scoring(text: str) -> str:

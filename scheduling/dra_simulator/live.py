@@ -9,6 +9,7 @@ from collections.abc import Sequence
 import yaml
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.score_profiles import profile_named
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -32,7 +33,12 @@ def run_explain(arguments: argparse.Namespace) -> int:
     """Tell what every node says to a pod of the cluster now. Raises `UnusableInputError`."""
     live = LiveCluster(arguments.context)
     objects = everything(live)
-    cluster = Cluster(arguments.scheduler_names, features=arguments.features, topology_args=topology_args_of(arguments))
+    cluster = Cluster(
+        arguments.scheduler_names,
+        features=arguments.features,
+        profile=profile_named(arguments.profile),
+        topology_args=topology_args_of(arguments),
+    )
     for value in objects:
         cluster.apply(value)
     pods = (value for value in objects if isinstance(value, Pod))
@@ -47,7 +53,7 @@ def run_devices(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError`.
     """
-    objects = everything(LiveCluster(arguments.context))
+    objects = everything(LiveCluster(arguments.context), ResourceClaim, ResourceSlice)
     holders: defaultdict[DeviceID, list[ObjectKey]] = defaultdict(list)
     for claim in _claims(objects, None):
         for device in _devices(claim):
@@ -69,7 +75,7 @@ def run_devices(arguments: argparse.Namespace) -> int:
 
 def run_claims(arguments: argparse.Namespace) -> int:
     """List claims with what they have and who uses them. Raises `UnusableInputError`."""
-    objects = everything(LiveCluster(arguments.context))
+    objects = everything(LiveCluster(arguments.context), ResourceClaim)
     records: list[Record] = [
         {
             "claim": str(claim.key),
@@ -99,12 +105,12 @@ def run_dump(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def everything(live: LiveCluster) -> list[KubernetesObject]:
-    """Return all that a cycle sees, and tell on standard error what of it cannot be read.
+def everything(live: LiveCluster, *only: type[KubernetesObject]) -> list[KubernetesObject]:
+    """Return all that a cycle sees, or only these kinds, and tell on standard error what of it cannot be read.
 
     Raises `UnusableInputError`.
     """
-    objects = list(live.objects())
+    objects = list(live.objects(*only))
     sys.stderr.writelines(f"passed over: {problem}\n" for problem in live.skipped)
     return objects
 

@@ -1,7 +1,8 @@
 import pytest
 
-from dra_bench import candidates, sweeps
+from dra_bench import candidates, pod_rules, sweeps
 from dra_bench.fleets import Fleet, fleets, pod_with_claim, wish
+from dra_bench.pod_workloads import WORKLOADS, Workload
 from dra_bench.searches import solve
 from dra_bench.worlds import TARGET_SOLVABLE, World, worlds
 from dra_scheduling.allocation.allocation_outcomes import Allocated
@@ -38,3 +39,10 @@ def test_only_the_last_instance_types_of_a_turn_have_no_devices() -> None:
     networks = candidates.KINDS["8 and 32, 8 and 16, none"]
 
     assert [len(candidates.slices_of("t", network)) for network in networks] == [2, 2, 2, 2, 0]
+
+
+@pytest.mark.parametrize("workload", WORKLOADS, ids=lambda workload: workload.name)
+def test_all_pods_of_a_workload_are_placed(workload: Workload) -> None:
+    (rate,) = pod_rules.measure(lambda _: None, [workload], size=20)
+
+    assert rate.placed == workload.scaled(20).pods

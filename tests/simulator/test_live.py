@@ -14,6 +14,7 @@ from dra_cases.server import ListServer
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_operator.api_resources import BY_PATH
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.wire import write
 from dra_simulator.complete import complete
@@ -94,7 +95,8 @@ def test_everything_is_read_page_by_page_and_nothing_is_written(
 
 def test_a_dump_holds_no_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     container = {"name": "main", "image": "i", "env": [{"name": "PASSWORD", "value": "hunter2"}]}
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}, "spec": {"containers": [container]}}
+    metadata = {"name": "p", "annotations": {LAST_APPLIED_ANNOTATION: json.dumps(container)}}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [container]}}
     with ListServer([pod]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         dumped = dra("dump")
@@ -108,6 +110,15 @@ def test_devices_are_listed_with_the_claims_that_have_them(server: ListServer) -
         ("gpu-0", ["default/held"])
     ]
     assert len(listed) == 5
+
+
+def test_listing_devices_needs_no_right_to_other_kinds(server: ListServer) -> None:
+    dra("devices")
+
+    assert {path.partition("?")[0].rpartition("/")[2] for _, path in server.asked} == {
+        "resourceclaims",
+        "resourceslices",
+    }
 
 
 def test_a_namespace_has_the_devices_of_its_claims(server: ListServer) -> None:
@@ -183,7 +194,7 @@ def test_a_pod_of_the_cluster_is_explained(server: ListServer) -> None:
             ["claims", "--context", "absent"],
             "cluster: kubeconfig: -: expected access to a cluster: there is no entry 'absent'",
         ),
-        (["claims", "--context", "nowhere"], "cluster: nodes: -: expected an answer of http://127.0.0.1:1"),
+        (["claims", "--context", "nowhere"], "cluster: resourceclaims: -: expected an answer of http://127.0.0.1:1"),
     ],
 )
 def test_what_cannot_be_had_is_one_line_and_ends_with_2(server: ListServer, words: list[str], problem: str) -> None:
@@ -224,12 +235,19 @@ def test_a_cluster_without_our_crd_can_be_looked_at(tmp_path: Path, monkeypatch:
 
 
 def test_an_object_that_cannot_be_read_is_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    odd = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "odd"}, "spec": {"containers": 7}}
+    odd = {
+        "apiVersion": "resource.k8s.io/v1",
+        "kind": "ResourceClaim",
+        "metadata": {"name": "odd"},
+        "spec": {"devices": {"requests": 7}},
+    }
     with ListServer([odd]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("claims")
     assert ended.code == 0
-    assert ended.problems == ["passed over: cluster: Pod odd: $.spec.containers: expected a list, got a whole number"]
+    assert ended.problems == [
+        "passed over: cluster: ResourceClaim odd: $.spec.devices.requests: expected a list, got a whole number"
+    ]
 
 
 def test_the_real_server_is_dumped_for_the_simulator(

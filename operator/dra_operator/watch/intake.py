@@ -16,6 +16,7 @@ from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS
 from dra_operator.watch.cache import Cache, Novelty
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -26,8 +27,6 @@ PodRefused = Callable[[Pod, str, str], None]
 
 INVALID_REASON = "InvalidObject"
 MAX_REMEMBERED = 10_000
-# A copy of the whole object that kubectl keeps, and that nothing here reads.
-LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
 # What is left of an unusable object so that what it holds is still known, the fullest first.
 PARTIAL_DECODES: Mapping[Kind, Sequence[Mapping[str, tuple[str, ...]]]] = {
     ResourceClaim: ({"metadata": (), "status": ()},),

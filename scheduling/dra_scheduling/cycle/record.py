@@ -26,6 +26,7 @@ from dra_scheduling.cycle.events import (
 )
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
 from dra_scheduling.disruption import Create, Step
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.state.assignments import Nominated
@@ -41,8 +42,6 @@ from dra_scheduling.wire import (
 from dra_scheduling.wire.decode_errors import fault_of, missing_field
 
 FORMAT = "dra-scheduler/recording/v1"
-LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
-"""A copy of a whole object, containers included."""
 WORD = re.compile(r"[\w.:/+-]{0,253}")
 """What an annotation of a pod must be to be recorded: decisions read names, numbers and durations only."""
 

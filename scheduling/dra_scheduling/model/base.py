@@ -2,6 +2,9 @@
 
 import msgspec
 
+LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"
+"""kubectl's copy of the whole manifest: large, never read here, and with the environment of containers in it."""
+
 
 class Value(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True, gc=False):
     """A frozen value that reads and writes the camelCase JSON of the Kubernetes API; unknown fields are ignored.

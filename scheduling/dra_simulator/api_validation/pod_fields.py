@@ -1,6 +1,6 @@
 """What the API server refuses of the fields of a pod that scheduling reads (pkg/apis/core/validation of Kubernetes)."""
 
-from collections.abc import Container, Mapping
+from collections.abc import Collection, Mapping
 
 from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
 from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
@@ -107,6 +107,6 @@ _POD_SPEC = all_of(
 )
 
 
-def pod_spec(labels: Container[str]) -> Validator:
+def pod_spec(labels: Collection[str]) -> Validator:
     """Return the validator of the spec of a pod with these label keys."""
     return all_of(_POD_SPEC, label_keys_not_in_selectors(labels)) if labels else _POD_SPEC

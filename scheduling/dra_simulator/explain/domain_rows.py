@@ -9,7 +9,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass
 from dra_simulator.output import Table
 
-MOST_SHOWN = 5
+MOST_SHOWN = 3
 
 
 class TermDomains(msgspec.Struct, frozen=True, rename="camel"):

@@ -14,7 +14,7 @@ from dra_simulator.api_validation.validators import at, required
 from dra_simulator.api_validation.volume_fields import VOLUME_CLAIM
 from dra_simulator.identity import owned_by
 
-T = TypeVar("T")
+T = TypeVar("T", bound=Value)
 _STATEFUL_SET_SPEC = at("volumeClaimTemplates.*", required("metadata", required("name")), VOLUME_CLAIM)
 
 

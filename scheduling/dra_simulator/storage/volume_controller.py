@@ -4,7 +4,7 @@ An object without a UID is new. A stored claim and a stored volume are not bound
 cluster as it is. Source: pkg/controller/volume/persistentvolume of Kubernetes.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -19,7 +19,8 @@ from dra_scheduling.model.persistent_volumes import (
 )
 from dra_scheduling.model.storage import IMMEDIATE, WAIT_FOR_FIRST_CONSUMER, StorageClass
 from dra_scheduling.state.change_log import ChangeLog
-from dra_scheduling.volumes.pod_volumes import unbound_claim
+from dra_scheduling.volumes.class_supply import Segment
+from dra_scheduling.volumes.pod_volumes import DelayedClaim, unbound_claim
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.identity import with_uid
@@ -100,5 +101,13 @@ def _volume_for(book: VolumeBook, claim: PersistentVolumeClaim) -> PersistentVol
     if storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER:
         return None
     segments = book.supply(claim.storage_class).segments.values()
-    matching = (one for segment in segments for one in segment.volumes_from(claim.size) if wanted.matches(one))
+    matching = (one for segment in segments for one in _candidates(segment, wanted))
     return min(matching, key=lambda one: (len(one.spec.access_modes), one.size, one.name), default=None)
+
+
+def _candidates(segment: Segment, wanted: DelayedClaim) -> Iterator[PersistentVolume]:
+    """Yield the matching volumes by size, up to the first without a spare access mode: no later one is better."""
+    for volume in filter(wanted.matches, segment.volumes_from(wanted.size)):
+        yield volume
+        if len(volume.spec.access_modes) == len(wanted.access_modes):
+            return

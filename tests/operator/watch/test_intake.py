@@ -13,8 +13,9 @@ from dra_operating.objects import held_claim, raw
 from dra_operator.api.events import Recorder
 from dra_operator.api_resources import CLAIMS, NODES, PODS, SLICES, TAINT_RULES
 from dra_operator.watch.cache import Cache
-from dra_operator.watch.intake import LAST_APPLIED_ANNOTATION, BadInput, Intake
+from dra_operator.watch.intake import BadInput, Intake
 from dra_operator.watch.watches import Watches
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
