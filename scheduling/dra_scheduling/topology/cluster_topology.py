@@ -67,15 +67,15 @@ class ClusterTopology:
         if isinstance(query.pods, AffinityTerm):
             return self._counts_of_term(self.terms.uses.get(query.pods) or TermUse(), query, layer)
         counts = self._counts.get((query, layer))
-        if counts is not None:
-            self._counts.move_to_end((query, layer))
-            return counts
-        counts = self._counts[query, layer] = DomainCounts(query, layer, self.nodes)
-        self._counts_index.add(counts, query.pods.selectors[0])
-        for key in self.pods.candidates(query.pods.selectors[0], self.namespaces):
-            self._count_in(counts, key, 1)
-        if len(self._counts) > KEPT_COUNTS:
-            self._counts_index.remove(self._counts.popitem(last=False)[1])
+        if counts is None:
+            if len(self._counts) >= KEPT_COUNTS:
+                self._drop(*next(iter(self._counts)))
+            counts = self._counts[query, layer] = DomainCounts(query, layer, self.nodes)
+            self._counts_index.add(counts, query.pods.selectors[0])
+            for key in self.pods.candidates(query.pods.selectors[0], self.namespaces):
+                self._count_in(counts, key, 1)
+        self._counts.move_to_end((query, layer))
+        counts.renew()
         return counts
 
     def place(self, key: ObjectKey, placed: PlacedPod | None) -> None:
@@ -124,7 +124,7 @@ class ClusterTopology:
         for query, layer in list(self._counts):
             selectors = query.pods.selectors if isinstance(query.pods, SelectedPods) else ()
             if any(holds(one.namespace_selector, before) != holds(one.namespace_selector, now) for one in selectors):
-                self._counts_index.remove(self._counts.pop((query, layer)))
+                self._drop(query, layer)
         return ClusterEvent.DOMAINS if self.terms.uses else ClusterEvent.NOTHING
 
     def observe_selector(
@@ -174,13 +174,19 @@ class ClusterTopology:
 
     def _count(self, key: ObjectKey, change: int) -> None:
         pod = self.pods.by_key[key].pod
-        found = self._counts_index.candidates(pod) if self._counts else []
+        for counts in self._counts_index.candidates(pod) if self._counts else ():
+            if counts.spend():
+                self._count_in(counts, key, change)
+            else:
+                self._drop(counts.query, counts.layer)
         if (terms := terms_of(pod)) is not NO_TERMS:
             self.terms.count_placed(key, terms.symmetric, change)
             for term in terms.symmetric:
-                found += self.terms.uses[term].counts.values()
-        for counts in found:
-            self._count_in(counts, key, change)
+                for counts in self.terms.uses[term].counts.values():
+                    self._count_in(counts, key, change)
+
+    def _drop(self, query: CountQuery, layer: Layer) -> None:
+        self._counts_index.remove(self._counts.pop((query, layer)))
 
     def _count_in(self, counts: DomainCounts, key: ObjectKey, change: int) -> None:
         self.touched += 1

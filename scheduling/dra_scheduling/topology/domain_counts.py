@@ -14,6 +14,7 @@ from dra_scheduling.topology.pod_selectors import NamespaceLabels, PodSelector
 from dra_scheduling.topology.pod_terms import AffinityTerm, SpreadTerm
 
 Value = TypeVar("Value")
+SPARE_UPDATES = 64
 
 
 class Layer(IntEnum):
@@ -56,7 +57,19 @@ class CountQuery(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
 class DomainCounts:
     """The answer to a query: the sorted `pods` of each domain that has any."""
 
-    __slots__ = ("_emptiest", "_histogram", "_levels", "_nodes", "_revision", "layer", "pods", "query")
+    __slots__ = (
+        "_all_nodes",
+        "_credit",
+        "_emptiest",
+        "_histogram",
+        "_levels",
+        "_nodes",
+        "_revision",
+        "_total",
+        "layer",
+        "pods",
+        "query",
+    )
 
     def __init__(self, query: CountQuery, layer: Layer, nodes: NodeSets) -> None:
         self.query, self.layer, self._nodes = query, layer, nodes
@@ -64,7 +77,18 @@ class DomainCounts:
         self._histogram: dict[int, int] = {}
         self._levels: dict[int, NodeMask] = {}
         self._revision = -1
+        self._all_nodes = Partition(query.partition.key, unlabelled=query.partition.unlabelled)
+        self._total = self._credit = 0
         self._emptiest: tuple[int, str] | None = None
+
+    def renew(self) -> None:
+        """Note a use. It pays for about as many updates as building the counts again would cost."""
+        self._credit = self._total + SPARE_UPDATES
+
+    def spend(self) -> bool:
+        """Note an update; return whether the last use still pays for it."""
+        self._credit -= 1
+        return self._credit >= 0
 
     def of(self, domain: str) -> int:
         """Return the number of pods in the domain, which need not exist."""
@@ -80,6 +104,7 @@ class DomainCounts:
         if not pods:
             del self.pods[domain]
         self._emptiest = None
+        self._total += change
         members = self._members()[domain] if self._revision == self._nodes.revision else 0
         for level, step in ((len(pods) - change, -1), (len(pods), 1)):
             if level:
@@ -126,8 +151,7 @@ class DomainCounts:
 
     def _members(self) -> Mapping[str, NodeMask]:
         """Return all nodes by domain: a node that does not take part is still judged by its domain."""
-        partition = self.query.partition
-        return self._nodes.table(Partition(partition.key, unlabelled=partition.unlabelled)).members
+        return self._nodes.table(self._all_nodes).members
 
 
 def add_to(counts: dict[Value, int], key: Value, change: int) -> int:

@@ -106,7 +106,12 @@ def requirements_of(selector: LabelSelector) -> Conjunction:
 
 def holds(requirements: Conjunction | None, labels: Labels) -> bool:
     """Whether the labels meet all requirements; never if these are None."""
-    return requirements is not None and all(one.has(labels.get(one.key)) for one in requirements)
+    if requirements is None:
+        return False
+    for one in requirements:  # noqa: SIM110  a generator doubles the cost of this innermost loop
+        if not one.has(labels.get(one.key)):
+            return False
+    return True
 
 
 def _anchor_choices(selector: PodSelector) -> Iterator[tuple[Anchor, ...]]:

@@ -12,6 +12,7 @@ from dra_scheduling.fit.rule import Rule, RuleView, Wanted
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.cluster_topology import KEPT_COUNTS
+from dra_scheduling.topology.domain_counts import SPARE_UPDATES
 
 WEB = {"app": "web"}
 BY_HOST, BY_ZONE = {"by": "host", "of": WEB}, {"by": "zone", "of": WEB}
@@ -131,3 +132,11 @@ def test_counts_are_bounded_and_a_dropped_one_is_built_again() -> None:
 
     assert cluster.topology.kept == KEPT_COUNTS
     assert {int(node[1:]) % 3 for node in first + cluster.place(b=SPREAD, c=SPREAD)} == {0, 1, 2}
+
+
+def test_a_count_that_nobody_reads_stops_costing() -> None:
+    cluster = MeteredCluster()
+    cluster.place(a=SPREAD)
+
+    assert cluster.cost(plain={"labels": WEB, "count": 200}) == (400, SPARE_UPDATES - 1)
+    assert cluster.topology.kept == 0
