@@ -7,14 +7,13 @@ from typing import Generic, TypeVar
 import msgspec
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.basics.requirements import Requirement, Requirements
+from dra_scheduling.basics.requirements import ZONE_LABEL, Requirement, Requirements
 from dra_scheduling.basics.resources import CPU, PODS, Resources
 from dra_scheduling.instancetypes.bound_attributes import BoundAttribute, bound_attributes
 from dra_scheduling.instancetypes.device_checks import check_amounts, check_devices, check_whole
 from dra_scheduling.instancetypes.device_groups import DriverPool, pools_of
 from dra_scheduling.instancetypes.instance_type_faults import Findings, InstanceTypeFault
 from dra_scheduling.instancetypes.offerings import (
-    ZONE_LABEL,
     certain_labels,
     offering_requirements,
     sorted_offerings,

@@ -2,14 +2,7 @@
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.node_selectors import NodeSelectorRequirement
-
-
-class LabelSelector(Value, frozen=True):
-    """A selector of pods by label; an empty one selects all of its namespace."""
-
-    match_labels: dict[str, str] = {}
-    match_expressions: tuple[NodeSelectorRequirement, ...] = ()
+from dra_scheduling.model.node_selectors import LabelSelector
 
 
 class PodDisruptionBudgetSpec(Value, frozen=True):

@@ -1,4 +1,4 @@
-"""Node selectors as pods, slices and allocations use them (core/v1 NodeSelector), and taints with tolerations."""
+"""Node selectors (core/v1), label selectors (meta/v1), and taints with tolerations."""
 
 import re
 
@@ -23,6 +23,13 @@ class NodeSelectorRequirement(Value, frozen=True):
         if self.operator not in OPERATORS:
             msg = f"unknown operator {self.operator!r}, expected one of {', '.join(sorted(OPERATORS))}"
             raise ValueError(msg)
+
+
+class LabelSelector(Value, frozen=True):
+    """A selector of objects by label; an empty one selects all."""
+
+    match_labels: dict[str, str] = {}
+    match_expressions: tuple[NodeSelectorRequirement, ...] = ()
 
 
 class NodeSelectorTerm(Value, frozen=True):

@@ -3,9 +3,8 @@
 from typing import NamedTuple
 
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.evictions import LabelSelector
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.node_selectors import NodeSelector
+from dra_scheduling.model.node_selectors import LabelSelector, NodeSelector
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.volume_sources import InTreeSources
 from kube_cel.quantity import Quantity

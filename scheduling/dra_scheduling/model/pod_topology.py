@@ -1,7 +1,7 @@
 """Inter-pod affinity and topology spread constraints (core/v1), and kube-scheduler's arguments for them."""
 
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.evictions import LabelSelector
+from dra_scheduling.model.node_selectors import LabelSelector
 
 DO_NOT_SCHEDULE, SCHEDULE_ANYWAY = "DoNotSchedule", "ScheduleAnyway"
 HONOR, IGNORE = "Honor", "Ignore"

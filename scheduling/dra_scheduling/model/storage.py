@@ -3,8 +3,8 @@
 from msgspec import field
 
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.evictions import LabelSelector
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from kube_cel.quantity import Quantity
 

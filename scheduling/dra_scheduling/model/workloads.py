@@ -1,7 +1,7 @@
 """Services and the controllers of pods. Only their selectors are read, for default topology spread."""
 
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.evictions import LabelSelector
+from dra_scheduling.model.node_selectors import LabelSelector
 
 
 class LabelSetSpec(Value, frozen=True):

@@ -6,7 +6,7 @@ from typing import Generic, TypeVar
 import msgspec
 
 from dra_scheduling.basics.requirements import Requirement
-from dra_scheduling.model.evictions import LabelSelector
+from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.pods import Pod
 
 Labels = Mapping[str, str]

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 
 from dra_scheduling.basics.label_syntax import is_label_key, is_label_value
-from dra_scheduling.model.evictions import LabelSelector
+from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.pod_topology import (
     DO_NOT_SCHEDULE,
     HONOR,

@@ -3,8 +3,7 @@
 from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics.requirements import term_matches, terms_text
-from dra_scheduling.model.evictions import LabelSelector
-from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
+from dra_scheduling.model.node_selectors import LabelSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
 from dra_scheduling.topology.term_faults import selector_faults

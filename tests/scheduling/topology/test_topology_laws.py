@@ -23,7 +23,13 @@ SELECTORS = (
     {"app": "x", "tier": {"operator": "DoesNotExist"}},
     {},
 )
-SCOPES = ({}, {}, {"namespaces": list(NAMESPACES)}, {"namespaceSelector": {"matchLabels": {"team": "x"}}})
+WEIGHTS: tuple[Json, ...] = ({}, {"weight": 3}, {"weight": 20})
+SCOPES: tuple[Json, ...] = (
+    {},
+    {},
+    {"namespaces": list(NAMESPACES)},
+    {"namespaceSelector": {"matchLabels": {"team": "x"}}},
+)
 
 
 class RandomHistory:
@@ -56,13 +62,13 @@ class RandomHistory:
         return [{"by": choice(("host", "zone", "rack")), "of": choice(SELECTORS)} for _ in range(choice((0, 0, 1, 2)))]
 
     def pod(self) -> Json:
-        choice, weights, policies = self.random.choice, ({}, {"weight": 3}, {"weight": 20}), ("Honor", "Ignore")
+        choice, policies = self.random.choice, ("Honor", "Ignore")
         return {
             "namespace": choice(("default", "default", *NAMESPACES)),
             "labels": self.labels("app", "tier"),
             "selector": choice(({}, {}, {"rack": "x"})),
-            "affinity": [term | choice(SCOPES) | choice(weights) for term in self.terms()],
-            "anti": [term | choice(SCOPES) | choice(weights) for term in self.terms()],
+            "affinity": [term | choice(SCOPES) | choice(WEIGHTS) for term in self.terms()],
+            "anti": [term | choice(SCOPES) | choice(WEIGHTS) for term in self.terms()],
             "spread": [
                 term
                 | {"soft": choice((True, False)), "maxSkew": choice((1, 1, 2)), "minDomains": choice((1, 1, 3))}
