@@ -782,6 +782,41 @@ spec:
                   type: integer
                   format: int32
                   minimum: 0
+                promise:
+                  description: Node and devices are only promised. The binder evicts the victims and binds nothing. When they
+                    are gone, the scheduler replaces the decision by one without a promise.
+                  type: object
+                  required: [reason]
+                  properties:
+                    reason:
+                      description: Why the victims have to go.
+                      type: string
+                      enum: [Preempt, Reclaim, Consolidate]
+                    victims:
+                      description: The pods that have to go first.
+                      type: array
+                      items:
+                        type: object
+                        required: [namespace, name, uid]
+                        properties:
+                          namespace:
+                            type: string
+                          name:
+                            type: string
+                          uid:
+                            type: string
+                          violatesBudget:
+                            description: The pod goes even if a PodDisruptionBudget forbids its eviction.
+                            type: boolean
+                    victimClaims:
+                      description: The ResourceClaims of the victims, as namespace/name.
+                      type: array
+                      items:
+                        type: string
+                    expires:
+                      description: When the scheduler stops waiting for the victims.
+                      type: string
+                      format: date-time
                 decision:
                   description: How many decisions about the pod came before this one, so that one which repeats the last is
                     a new one nevertheless.

@@ -119,6 +119,7 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
             node_allocatable_resource_claim_statuses=assignment.of_node,
             volume_bindings=assignment.volumes,
             backoff_limit=backoff_limit,
+            promise=assignment.promise,
         ),
     )
 

@@ -3,6 +3,7 @@
 import msgspec
 
 from dra_scheduling.disruption import Step
+from dra_scheduling.model.bindrequests import Victim
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
 
@@ -30,6 +31,9 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     `bind_groups` become BindRequests, `conditions` are said on pods, `node_claims` are created or extended, and
     `withdrawn` NodeClaims are deleted because their pods wait for other ones. `disruption` are writes that remove
     nodes, in order.
+
+    `promises` become BindRequests like `bind_groups`, but each member has a `promise`, and its pod stays pending.
+    The BindRequests of `withdrawn_promises` are deleted.
     """
 
     bind_groups: tuple[BindGroup, ...] = ()
@@ -37,6 +41,14 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     node_claims: tuple[NodeClaimOrder, ...] = ()
     withdrawn: tuple[NodeClaim, ...] = ()
     disruption: tuple[Step, ...] = ()
+    promises: tuple[BindGroup, ...] = ()
+    withdrawn_promises: tuple[Assignment, ...] = ()
+
+    @property
+    def victims(self) -> tuple[Victim, ...]:
+        """The victims of all promises, each once. Some may be terminating already."""
+        promises = (member.promise for group in self.promises for member in group.members if member.promise)
+        return tuple({victim.uid: victim for promise in promises for victim in promise.victims}.values())
 
     @property
     def assignments(self) -> tuple[Assignment, ...]:

@@ -15,6 +15,10 @@ PENDING = "Pending"
 SUCCEEDED = "Succeeded"
 FAILED = "Failed"
 
+PREEMPT = "Preempt"
+RECLAIM = "Reclaim"
+CONSOLIDATE = "Consolidate"
+
 
 class ReceivedGPU(Value, frozen=True):
     """How many whole GPUs the pod got; `portion` is a decimal with two digits, for example `1.00`."""
@@ -50,6 +54,33 @@ class VolumeBinding(Value, frozen=True):
     volume_name: str = ""
 
 
+class Victim(Value, frozen=True):
+    """A pod that has to go. With `violates_budget` it goes even if a PodDisruptionBudget forbids its eviction."""
+
+    namespace: str
+    name: str
+    uid: str
+    violates_budget: bool = False
+
+    @property
+    def key(self) -> ObjectKey:
+        """Namespace and name."""
+        return ObjectKey(self.namespace, self.name)
+
+
+class BindPromise(Value, frozen=True, kw_only=True):
+    """Node and devices are only promised: the binder evicts the victims, and binds nothing.
+
+    When they are gone, the scheduler replaces the decision by one without a promise. At `expires` (RFC 3339) it gives
+    up. `reason` is `PREEMPT`, `RECLAIM` or `CONSOLIDATE`; `victim_claims` are the victims' claims as `namespace/name`.
+    """
+
+    reason: str
+    victims: tuple[Victim, ...] = ()
+    victim_claims: tuple[str, ...] = ()
+    expires: str = ""
+
+
 class BindRequestSpec(Value, frozen=True):
     """The decision. `decision` counts those about the pod from 0 on, so that a repeated one is a new generation."""
 
@@ -64,6 +95,7 @@ class BindRequestSpec(Value, frozen=True):
     volume_bindings: tuple[VolumeBinding, ...] = ()
     backoff_limit: int | None = None
     decision: int = 0
+    promise: BindPromise | None = None
 
 
 class BindRequestStatus(Value, frozen=True):

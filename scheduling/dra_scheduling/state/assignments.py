@@ -5,7 +5,12 @@ from collections.abc import Mapping
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
-from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation, ResourceClaimAllocation, VolumeBinding
+from dra_scheduling.model.bindrequests import (
+    BindPromise,
+    ExtendedResourceClaimAllocation,
+    ResourceClaimAllocation,
+    VolumeBinding,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 
@@ -26,6 +31,8 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     volumes: tuple[VolumeBinding, ...] = ()
     was_promised: bool = False
     """Whether the pod was nominated to a node before."""
+    promise: BindPromise | None = None
+    """Set if the place is only promised, and victims have to go first."""
 
     @property
     def is_plain(self) -> bool:
@@ -33,7 +40,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
         status = self.pod.status
         has_devices = self.pod.spec.resource_claims or self.extended is not None
         has_leftovers = status.extended_resource_claim_status or status.node_allocatable_resource_claim_statuses
-        return not (has_devices or has_leftovers or self.volumes or self.was_promised)
+        return not (has_devices or has_leftovers or self.volumes or self.was_promised or self.promise)
 
 
 class VolumeUse(msgspec.Struct, frozen=True):
