@@ -9,6 +9,7 @@ import msgspec
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.podgroups import PriorityClass
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, WireFault, read_as
 from dra_simulator.limit_ranges import LimitRange, outside_of_limits, with_default_resources
@@ -41,29 +42,19 @@ class RuntimeClass(Value, frozen=True):
     scheduling: RuntimeClassScheduling = RuntimeClassScheduling()
 
 
-class PriorityClass(Value, frozen=True):
-    """A named priority (scheduling.k8s.io/v1)."""
-
-    metadata: ObjectMeta
-    value: int = 0
-    global_default: bool = False
-
-
 class Policies:
     """The objects that admission reads: PriorityClasses, RuntimeClasses and LimitRanges."""
 
-    __slots__ = ("_limit_ranges", "_priority_classes", "_runtime_classes")
+    __slots__ = ("_limit_ranges", "_runtime_classes", "priority_classes")
 
     def __init__(self) -> None:
-        self._priority_classes: list[PriorityClass] = []
+        self.priority_classes: list[PriorityClass] = []
         self._runtime_classes: dict[str, RuntimeClass] = {}
         self._limit_ranges: dict[str, list[LimitRange]] = {}
 
     def take(self, api: str, raw: Mapping[str, object]) -> bool:
         """Keep an object of a kind (`apiVersion Kind`) that admission reads; return whether it is one."""
         match api:
-            case "scheduling.k8s.io/v1 PriorityClass":
-                self._priority_classes.append(read_as(PriorityClass, raw))
             case "node.k8s.io/v1 RuntimeClass":
                 found = read_as(RuntimeClass, raw)
                 self._runtime_classes[found.metadata.name] = found
@@ -76,7 +67,7 @@ class Policies:
 
     def admit(self, pod: Pod) -> tuple[Pod, tuple[WireFault, ...]]:
         """Return the pod as a server stores it, and why a server would not; one that has a UID was admitted before."""
-        pod = prioritized(pod, self._priority_classes)
+        pod = prioritized(pod, self.priority_classes)
         if pod.metadata.uid:
             return pod, ()
         ranges = sorted(self._limit_ranges.get(pod.metadata.namespace, ()), key=lambda one: one.metadata.name)

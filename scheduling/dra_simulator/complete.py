@@ -17,6 +17,7 @@ from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
+from dra_scheduling.model.podgroups import PriorityClass
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.wire import (
@@ -195,6 +196,8 @@ class _Reader:
         subject = subject_of(value)
         if isinstance(value, Pod) and any(volume.ephemeral for volume in value.spec.volumes):
             self.volume_templates[value.key] = ephemeral_templates(raw.get("spec"), str(subject), "$.spec")
+        if isinstance(value, PriorityClass):
+            self.policies.priority_classes.append(value)
         faults = self._faults(value, raw)
         noted = self.stored_anyway if value.metadata.uid else self.problems
         noted += (InputProblem(file, str(subject), *fault) for fault in faults)

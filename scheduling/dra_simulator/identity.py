@@ -16,7 +16,7 @@ from dra_scheduling.wire import KubernetesObject
 from dra_simulator.load import Manifest
 from dra_simulator.problems import InputProblem, UnusableInputError
 
-CLUSTER_SCOPED = frozenset({"PriorityClass", *(kind.name for kind in REGISTRY if not kind.is_namespaced)})
+CLUSTER_SCOPED = frozenset(kind.name for kind in REGISTRY if not kind.is_namespaced)
 NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10

@@ -21,6 +21,7 @@ from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
@@ -32,6 +33,7 @@ from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
+from dra_scheduling.model.podgroups import JobObject
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
@@ -83,6 +85,7 @@ class Cluster:
         self.volumes = VolumeBook(self.changes)
         self.topology = ClusterTopology(self.journal, topology_args)
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
+        self.jobs = JobIndex(self.placements)
         self._images = NodeImages(self.changes)
         self._rulebook = Rulebook(rules, RuleView(self.topology, self.volumes, self._images), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
@@ -94,6 +97,7 @@ class Cluster:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
         match value:
             case Pod():
+                self.jobs.apply_pod(value)
                 return self.placements.apply_pod(value) | self.inventory.apply_pod(value)
             case ResourceClaim():
                 return self.claims.apply(value)
@@ -107,6 +111,8 @@ class Cluster:
                 return (
                     self.volumes.set_object(type(value), key_of(value), value)
                     if isinstance(value, StorageObject)
+                    else self.jobs.apply(value)
+                    if isinstance(value, JobObject)
                     else self._apply_offer(value)
                 )
 
@@ -129,6 +135,8 @@ class Cluster:
             return self.volumes.set_object(kind, key, None)
         if issubclass(kind, SelectingObject):
             return self.topology.observe_selector(kind, key, None)
+        if issubclass(kind, JobObject):
+            return self.jobs.remove(kind, key)
         if kind is PodDisruptionBudget:
             self.budgets.pop(key, None)
         return self.inventory.remove(kind, key)
@@ -276,6 +284,7 @@ class Cluster:
                 return self.topology.observe_selector(type(value), key_of(value), value)
 
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
+        self.jobs.remove_pod(key)
         return self.placements.remove_pod(key) | self.inventory.remove_pod(key)
 
     def _remove_slice(self, key: ObjectKey) -> ClusterEvent:

@@ -6,7 +6,7 @@ from msgspec import field
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.failed_nodes import with_failure
+from dra_scheduling.cluster.failed_nodes import with_failure
 from dra_scheduling.cycle.queue import SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, NodeHints, allocate
+from dra_scheduling.cluster.pod_placement import NodeHints
+from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, allocate
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (

@@ -17,6 +17,7 @@ from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
+from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import (
@@ -40,6 +41,7 @@ KubernetesObject = (
     | DeviceTaintRule
     | StorageObject
     | SelectingObject
+    | JobObject
     | BindRequest
     | NodePool
     | NodeClaim
@@ -115,6 +117,9 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(ReplicationController, "v1", "replicationcontrollers", (SCHEDULER,), "namespaced"),
     _kind(ReplicaSet, "apps/v1", "replicasets", (SCHEDULER,), "namespaced"),
     _kind(StatefulSet, "apps/v1", "statefulsets", (SCHEDULER,), "namespaced"),
+    _kind(PriorityClass, "scheduling.k8s.io/v1", "priorityclasses", (SCHEDULER,)),
+    _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
+    _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.

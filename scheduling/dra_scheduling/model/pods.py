@@ -206,6 +206,7 @@ class PodStatus(Value, frozen=True):
     phase: str = "Pending"
     conditions: tuple[PodCondition, ...] = ()
     nominated_node_name: str = ""
+    start_time: str = ""
     resource_claim_statuses: tuple[PodResourceClaimStatus, ...] = ()
     extended_resource_claim_status: PodExtendedResourceClaimStatus | None = None
     node_allocatable_resource_claim_statuses: tuple[NodeAllocatableResourceClaimStatus, ...] = ()

@@ -20,7 +20,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
-ORDER = ("PriorityClass", *(kind.name for kind in REGISTRY))
+ORDER = tuple(kind.name for kind in REGISTRY)
 CONTROLLERS = ("ReplicaSet", "StatefulSet")
 # Kinds that no operator watches.
 UNSEEN = ("PriorityClass",)

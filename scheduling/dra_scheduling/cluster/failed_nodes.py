@@ -6,7 +6,7 @@ this the pod would return to the same node for ever.
 
 from collections.abc import Iterable, Sequence
 
-from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.instancetypes import ZONE_LABEL
 
 MOST_REMEMBERED = 64

@@ -1,0 +1,213 @@
+"""Finds the best node for one pod, with its devices and volumes, or the reasons why there is none."""
+
+from collections.abc import Collection
+
+import msgspec
+
+from dra_scheduling.allocation.allocation_results import with_share_ids
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.features import NODE_ALLOCATABLE
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.cluster.failed_nodes import least_recently_failed
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
+from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
+from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.model.bindrequests import (
+    ExtendedResourceClaimAllocation,
+    ResourceClaimAllocation,
+)
+from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import (
+    Assignment,
+    Outcome,
+    OutOfBudget,
+    Unschedulable,
+    Waiting,
+)
+from dra_scheduling.volumes.pod_volumes import with_claim_names
+from dra_scheduling.volumes.volume_matching import find_bindings
+
+
+class NodeHints(msgspec.Struct, frozen=True, kw_only=True):
+    """What overrides the scores for one pod: nodes to try first, and nodes to try last.
+
+    `failed` are the nodes on which its volumes could not be bound, oldest failure first. `only` is the one node that
+    a plan allows, empty if it allows none yet. No node outside of `within` is chosen.
+    """
+
+    nominated: tuple[str, ...] = ()
+    failed: tuple[str, ...] = ()
+    only: str | None = None
+    within: Collection[str] | None = None
+
+
+NO_HINTS = NodeHints()
+
+
+def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
+    """Return what the nodes say to the pod, and the search steps that this took. Nothing is assumed."""
+    resolved = usable_claims(cluster, pod)
+    if isinstance(resolved, Refusal):
+        return waiting(pod, resolved), 0
+    pod_class = class_of(cluster, pod, resolved)
+    if isinstance(pod_class, Refusal):
+        return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
+    return _place(cluster, pod, resolved, pod_class, budget, hints)
+
+
+def _place(
+    cluster: Cluster,
+    pod: Pod,
+    resolved: ResolvedClaims,
+    pod_class: PodClass,
+    budget: SearchBudget,
+    hints: NodeHints,
+) -> tuple[Outcome, int]:
+    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
+    ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
+    # What was found in time is not to be lost for the time that it takes to make sure of it.
+    evaluator.take_time()
+    # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
+    first = (hints.only,) if hints.only else hints.nominated
+    own = first or (state.node.name for _, state in cluster.nodes_made_for(pod))
+    best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
+    if hints.failed and (best is None or best in hints.failed):
+        best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
+    best = best or ranking.best(cluster.changes, evaluator.evaluate)
+    if hints.within is not None and best is not None and best not in hints.within:
+        best = next(
+            (node for node in ranking.in_order(cluster.changes, evaluator.evaluate) if node in hints.within), None
+        )
+    if best is None:
+        is_late = budget.is_late()
+        return _nowhere(
+            cluster, pod, pod_class, _wake_of_claims(resolved), evaluator.steps, is_late=is_late
+        ), evaluator.steps
+    placement = find_placement(pod_class, cluster.nodes[best], devices)
+    if not isinstance(placement, NodePlacement):
+        msg = f"node {best} was found to fit {pod.key} and then refused it"
+        raise TypeError(msg)
+    assignment = _with_node_resources(cluster, _assignment(pod, best, resolved, placement))
+    return _with_volumes(cluster, assignment), evaluator.steps
+
+
+def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
+    found = placement.allocated.allocations if placement.allocated is not None else ()
+    planned = {
+        item.claim.key: with_share_ids(allocation, item.claim.metadata.uid)
+        for item, allocation in zip(resolved.unallocated, found, strict=False)
+    }
+    claims, keys = _claim_allocations(resolved, planned)
+    return Assignment(
+        pod=pod,
+        node=node,
+        claims=claims,
+        claim_keys=keys,
+        extended=_extended(pod, placement, found),
+    )
+
+
+def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment:
+    """Return the assignment with what its devices take of the node's own resources."""
+    if not cluster.pools.features.has(NODE_ALLOCATABLE):
+        return assignment
+    uses = [
+        ClaimUse(entry.name, key.name, entry.allocation.devices.results)
+        for entry, key in zip(assignment.claims, assignment.claim_keys, strict=True)
+    ]
+    if assignment.extended is not None:
+        uses.append(ClaimUse("", "", assignment.extended.allocation.devices.results))
+    of_node = taken_of_node(assignment.pod, uses, cluster.pools.device)
+    if isinstance(of_node, Refusal):
+        msg = f"node {assignment.node} was found to fit {assignment.pod.key}, and then: {of_node.message}"
+        raise TypeError(msg)
+    return msgspec.structs.replace(assignment, of_node=of_node)
+
+
+def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
+    """Return the assignment with a volume for each unbound claim of its pod."""
+    pod, node = assignment.pod, assignment.node
+    if not pod.has_storage:
+        return assignment
+    bindings = find_bindings(cluster.volumes, pod, node, cluster.nodes[node].node.metadata.labels)
+    if isinstance(bindings, Refusal):
+        msg = f"node {node} was found to fit {pod.key}, and then: {bindings.message}"
+        raise TypeError(msg)
+    return msgspec.structs.replace(assignment, volumes=bindings)
+
+
+def _claim_allocations(
+    resolved: ResolvedClaims, planned: dict[ObjectKey, AllocationResult]
+) -> tuple[tuple[ResourceClaimAllocation, ...], tuple[ObjectKey, ...]]:
+    """Return an entry for every claim of the pod: the binder adds the pod as a consumer of allocated ones, too."""
+    claims: list[ResourceClaimAllocation] = []
+    keys: list[ObjectKey] = []
+    for item in resolved.claims:
+        allocation = item.allocation or planned[item.claim.key]
+        claims.append(ResourceClaimAllocation(item.name, allocation, item.claim.metadata.uid))
+        keys.append(item.claim.key)
+    return tuple(claims), tuple(keys)
+
+
+def _extended(
+    pod: Pod, placement: NodePlacement, found: tuple[AllocationResult, ...]
+) -> ExtendedResourceClaimAllocation | None:
+    special = placement.need.special
+    if special is None:
+        return None
+    return ExtendedResourceClaimAllocation(
+        # The claim is not there yet, so its shares are named after its pod.
+        allocation=with_share_ids(found[-1], pod.metadata.uid),
+        device_requests=special.requests,
+        container_mappings=special.mappings,
+    )
+
+
+def _wake_of_claims(resolved: ResolvedClaims) -> ClusterEvent:
+    """Return what else could help a pod with claims: one that another pod gets allocated, or that is made anew."""
+    return ClusterEvent.CLAIMS if resolved.claims else ClusterEvent.NOTHING
+
+
+def _nowhere(
+    cluster: Cluster, pod: Pod, pod_class: PodClass, more: ClusterEvent, steps: int, *, is_late: bool
+) -> Outcome:
+    summary = pod_class.ranking.summary()
+    wake = summary.wake | more
+    if summary.is_unknown:
+        # No number that depends on the machine: the pod's condition would be written anew after every attempt.
+        ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
+        message = f"{ended}: {one_line(summary.folded, summary.nodes)}"
+        return OutOfBudget(pod=pod, message=message, reasons=summary.folded, wake=wake, steps=steps)
+    # If even the largest special claim is within the limit, there is no need to go through the nodes.
+    if pod_class.extended and isinstance(pod_class.needs.on(frozenset(), cluster.classes), Refusal):
+        offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers
+        refusal = over_limit_everywhere(pod, offers, cluster.classes)
+        if refusal is not None:
+            return _refused(pod, refusal, more)
+    reasons = with_claim_names(cluster.volumes, pod, summary.folded)
+    return Unschedulable(
+        pod=pod, message=one_line(reasons, summary.nodes), reasons=reasons, wake=wake | ClusterEvent.POD
+    )
+
+
+def _refused(pod: Pod, refusal: Refusal, more: ClusterEvent) -> Unschedulable:
+    reasons = _whole_pod(refusal)
+    return Unschedulable(pod=pod, message=one_line(reasons, 0), reasons=reasons, wake=refusal.wake | more)
+
+
+def waiting(pod: Pod, refusal: Refusal) -> Waiting:
+    """Return the outcome of a pod for which no node was tried."""
+    reasons = _whole_pod(refusal)
+    return Waiting(pod=pod, message=one_line(reasons, 0), reasons=reasons, wake=refusal.wake)
+
+
+def _whole_pod(refusal: Refusal) -> tuple[FoldedReason, ...]:
+    return tuple(msgspec.structs.replace(item, nodes=0) for item in fold([refusal]))

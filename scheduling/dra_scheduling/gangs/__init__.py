@@ -1,0 +1,1 @@
+"""Places the minimum of a job as a whole, within its topology constraints."""

@@ -1,0 +1,106 @@
+"""The one inner form of a job. A lone pod is a job with a minimum of 1."""
+
+from collections.abc import Iterator, Mapping
+from enum import Enum
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
+from dra_scheduling.model.pods import PodResourceClaim, Rank
+
+LONE_POD, POD_GROUP = "Pod", "PodGroup"
+NON_PREEMPTIBLE_PRIORITY = 100
+
+
+class JobKey(NamedTuple):
+    """Identifies a job by the object that describes it."""
+
+    namespace: str
+    name: str
+    kind: str = POD_GROUP
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.namespace}/{self.name}"
+
+
+class DisruptionMode(Enum):
+    """Which members are evicted together."""
+
+    MINIMUM = "minimum"
+    """The surplus one by one, then the minimum as a whole, as in KAI."""
+    SINGLE = "single"
+    ALL = "all"
+
+
+class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
+    """A node of a job's tree of subgroups; the root has no name.
+
+    Pods belong to leaves. `minimum` counts the pods of a leaf, and otherwise the satisfied children.
+    """
+
+    name: str = ""
+    minimum: int = 1
+    children: tuple["MemberGroup", ...] = ()
+    constraint: TopologyConstraint = TopologyConstraint()
+
+    def walk(self) -> Iterator["MemberGroup"]:
+        """Yield this group and all below it, parents first."""
+        yield self
+        for child in self.children:
+            yield from child.walk()
+
+    def leaves(self) -> Iterator["MemberGroup"]:
+        """Yield the groups that pods belong to."""
+        return (group for group in self.walk() if not group.children)
+
+    def is_satisfied(self, counts: Mapping[str, int]) -> bool:
+        """Whether the minimum is met, given the number of pods by name of leaf."""
+        if not self.children:
+            return counts.get(self.name, 0) >= self.minimum
+        return sum(child.is_satisfied(counts) for child in self.children) >= self.minimum
+
+
+ONE_POD = MemberGroup()
+
+
+class Job(msgspec.Struct, frozen=True, kw_only=True):
+    """What scheduling knows of a job, apart from its members. Times are RFC 3339 text, durations seconds."""
+
+    key: JobKey
+    uid: str = ""
+    created: str = ""
+    queue: str = DEFAULT_QUEUE
+    priority: int = 0
+    priority_class: str | None = None
+    """If not None, the index fills in `priority`: from this class, or if there is none, the highest of the members."""
+    preemptibility: str = ""
+    preemption_policy: str = ""
+    """That of the group or its PriorityClass. If empty, the policy of the pods applies."""
+    root: MemberGroup = ONE_POD
+    disruption: DisruptionMode = DisruptionMode.MINIMUM
+    claims: tuple[PodResourceClaim, ...] = ()
+    """A member's claim that equals one of these is reserved for the group (DRAWorkloadResourceClaims)."""
+    last_start: str = ""
+    preemption_delay: float = 0.0
+    staleness_grace: float | None = None
+    """None for the default, negative for never."""
+    fault: Refusal | None = None
+    """Why no member can be scheduled: the group is missing or invalid."""
+
+    @property
+    def is_gang(self) -> bool:
+        """Whether the placement of one member depends on the others."""
+        root = self.root
+        return root.minimum > 1 or bool(root.children) or root.constraint.is_set
+
+    @property
+    def is_preemptible(self) -> bool:
+        """Whether it may run over its queue's quota and be evicted for it; by KAI's default, below priority 100."""
+        return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY
+
+    @property
+    def rank(self) -> Rank:
+        """The place among waiting jobs: higher priority first, then the older one, then by name."""
+        return (-self.priority, self.created, self.key.namespace, self.key.name)

@@ -1,0 +1,82 @@
+"""Reads KAI's PodGroups into jobs. The checks are those of KAI's admission webhook."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, LAST_START_ANNOTATION, PodGroup, PodGroupSpec, SubGroup
+
+DEEPEST_TREE = 16
+
+
+def job_of_group(group: PodGroup) -> Job:
+    """Return the job that a PodGroup describes; that of an invalid one has a `fault`."""
+    meta, spec = group.metadata, group.spec
+    key = JobKey(meta.namespace, meta.name)
+    problem = next(group_problems(spec), None)
+    return Job(
+        key=key,
+        uid=meta.uid,
+        created=meta.creation_timestamp,
+        queue=spec.queue or DEFAULT_QUEUE,
+        priority_class=spec.priority_class_name,
+        preemptibility=spec.preemptibility,
+        root=_tree("", spec, _children(spec)) if problem is None else ONE_POD,
+        last_start=meta.annotations.get(LAST_START_ANNOTATION, ""),
+        preemption_delay=duration_of(spec.preemption_delay) or 0.0,
+        staleness_grace=duration_of(spec.staleness_grace_period),
+        fault=None if problem is None else invalid_group(key, problem),
+    )
+
+
+def invalid_group(key: JobKey, problem: str) -> Refusal:
+    """Return the refusal for the members of a group that cannot be used."""
+    return Refusal(reason="PodGroupInvalid", message=f"{key} is invalid: {problem}", wake=ClusterEvent.POD)
+
+
+def group_problems(spec: PodGroupSpec) -> Iterator[str]:
+    """Yield what makes a PodGroup unusable."""
+    names, children = Counter(one.name for one in spec.sub_groups), _children(spec)
+    parents = {one.name: one.parent for one in spec.sub_groups}
+    yield from _minimum_problems(spec, len(children.get("", ())))
+    for one in spec.sub_groups:
+        if not one.name or names[one.name] > 1:
+            yield f'the subgroup name "{one.name}" is empty or used twice'
+        elif one.parent and one.parent not in names:
+            yield f"subgroup {one.name}: its parent {one.parent} does not exist"
+        elif not _reaches_root(one.name, parents):
+            yield f"subgroup {one.name}: its parents form a cycle or more than {DEEPEST_TREE} levels"
+        for problem in _minimum_problems(one, len(children.get(one.name, ()))):
+            yield f"subgroup {one.name}: {problem}"
+
+
+def _minimum_problems(group: PodGroupSpec | SubGroup, children: int) -> Iterator[str]:
+    if group.min_member is not None and group.min_sub_group is not None:
+        yield "minMember and minSubGroup exclude each other"
+    if min(group.min_member or 0, group.min_sub_group or 0) < 0:
+        yield "the minimum is negative"
+    if (group.min_sub_group or 0) > children:
+        yield f"minSubGroup is {group.min_sub_group}, but the number of subgroups is {children}"
+
+
+def _reaches_root(name: str, parents: Mapping[str, str]) -> bool:
+    for _ in range(DEEPEST_TREE):
+        name = parents.get(name, "")
+    return not name
+
+
+def _children(spec: PodGroupSpec) -> dict[str, list[SubGroup]]:
+    found: dict[str, list[SubGroup]] = {}
+    for one in spec.sub_groups:
+        found.setdefault(one.parent, []).append(one)
+    return found
+
+
+def _tree(name: str, group: PodGroupSpec | SubGroup, children: Mapping[str, Sequence[SubGroup]]) -> MemberGroup:
+    below = tuple(_tree(one.name, one, children) for one in children.get(name, ()))
+    # KAI's grouper writes minMember beside subgroups; its scheduler ignores it there.
+    written = group.min_sub_group if below else group.min_member
+    minimum = max(len(below), 1) if written is None else written
+    return MemberGroup(name=name, minimum=minimum, children=below, constraint=group.topology_constraint)

@@ -1,0 +1,106 @@
+"""KAI's PodGroup (scheduling.run.ai/v2alpha2) and Topology (kai.scheduler/v1alpha1), and PriorityClasses."""
+
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.ids import ObjectKey
+
+POD_GROUP_ANNOTATION = "pod-group-name"
+SUBGROUP_LABEL = "kai.scheduler/subgroup-name"
+QUEUE_LABEL = "kai.scheduler/queue"
+PREEMPTIBILITY_LABEL = "kai.scheduler/preemptibility"
+LAST_START_ANNOTATION = "kai.scheduler/last-start-timestamp"
+PREEMPTIBLE, NON_PREEMPTIBLE = "preemptible", "non-preemptible"
+DEFAULT_QUEUE = "default-queue"
+
+
+class TopologyConstraint(Value, frozen=True):
+    """Keeps pods in one domain of a Topology. A level is a node label or its alias.
+
+    Without a `topology`, the levels are node labels.
+    """
+
+    topology: str = ""
+    required_topology_level: str = ""
+    preferred_topology_level: str = ""
+
+    @property
+    def is_set(self) -> bool:
+        """Whether it names a level."""
+        return bool(self.required_topology_level or self.preferred_topology_level)
+
+
+class SubGroup(Value, frozen=True):
+    """A part of a PodGroup. A leaf has `min_member`; the others may have `min_sub_group`."""
+
+    name: str
+    parent: str = ""
+    min_member: int | None = None
+    min_sub_group: int | None = None
+    topology_constraint: TopologyConstraint = TopologyConstraint()
+
+
+class PodGroupSpec(Value, frozen=True):
+    """What a group of pods needs in order to start. Durations are in Go's notation."""
+
+    min_member: int | None = None
+    min_sub_group: int | None = None
+    queue: str = ""
+    priority_class_name: str = ""
+    preemptibility: str = ""
+    topology_constraint: TopologyConstraint = TopologyConstraint()
+    sub_groups: tuple[SubGroup, ...] = ()
+    mark_unschedulable: bool | None = None
+    scheduling_backoff: int | None = None
+    preemption_delay: str = ""
+    staleness_grace_period: str = ""
+
+
+class PodGroupStatus(Value, frozen=True):
+    """The state of a group."""
+
+    conditions: tuple[Condition, ...] = ()
+
+
+class PodGroup(Value, frozen=True):
+    """Pods that are scheduled together."""
+
+    metadata: ObjectMeta
+    spec: PodGroupSpec = PodGroupSpec()
+    status: PodGroupStatus = PodGroupStatus()
+
+    @property
+    def key(self) -> ObjectKey:
+        """Namespace and name."""
+        return ObjectKey(self.metadata.namespace, self.metadata.name)
+
+
+class TopologyLevel(Value, frozen=True):
+    """One level of a Topology."""
+
+    node_label: str
+    alias: str = ""
+
+
+class TopologySpec(Value, frozen=True):
+    """The levels, from the widest to the narrowest."""
+
+    levels: tuple[TopologyLevel, ...] = ()
+
+
+class Topology(Value, frozen=True):
+    """A hierarchy of node labels, such as zone, block and rack."""
+
+    metadata: ObjectMeta
+    spec: TopologySpec = TopologySpec()
+
+
+class PriorityClass(Value, frozen=True):
+    """A named priority (scheduling.k8s.io/v1)."""
+
+    metadata: ObjectMeta
+    value: int = 0
+    global_default: bool = False
+    preemption_policy: str = ""
+
+
+JobObject = PodGroup | Topology | PriorityClass
