@@ -50,6 +50,12 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list, watch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages]
+    verbs: [get, list, watch]
   # Decisions; one that failed is replaced by the next.
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests]

@@ -33,6 +33,8 @@ class ClusterEvent(IntFlag):
     """A placed pod, a node, a namespace or a selector changed in a way that may open a topology domain."""
     VOLUMES = auto()
     """A storage object other than a claim changed, or a volume, capacity or attachment became free."""
+    QUEUES = auto()
+    """A Queue came, changed or went, or the fair shares changed."""
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

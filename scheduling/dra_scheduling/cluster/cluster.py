@@ -35,9 +35,11 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.model.podgroups import JobObject
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
 from dra_scheduling.model.workloads import SelectingObject
+from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
@@ -78,6 +80,7 @@ class Cluster:
         self.pools = PoolIndex(features)
         self.ledger = Ledger(cooldown, self.journal)
         self.classes = ClassIndex()
+        self.queues = QueueTree()
         self.nodes: dict[str, NodeState] = {}
         self._by_machine: dict[str, set[str]] = {}
         self.namespaces: dict[str, Namespace] = {}
@@ -108,13 +111,7 @@ class Cluster:
             case NodePool() | NodeClaim() | InstanceType() | DaemonSet() | ResourceClaimTemplate():
                 return self.inventory.apply(value)
             case _:
-                return (
-                    self.volumes.set_object(type(value), key_of(value), value)
-                    if isinstance(value, StorageObject)
-                    else self.jobs.apply(value)
-                    if isinstance(value, JobObject)
-                    else self._apply_offer(value)
-                )
+                return self._apply_other(value)
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
@@ -127,6 +124,8 @@ class Cluster:
             ResourceSlice: self._remove_slice,
             DeviceTaintRule: self._remove_rule,
             DeviceClass: self._remove_class,
+            Queue: lambda key: self.queues.remove(Queue, key.name),
+            QueueUsage: lambda key: self.queues.remove(QueueUsage, key.name),
         }
         removal = removals.get(kind)
         if removal is not None:
@@ -262,6 +261,15 @@ class Cluster:
     def _remove_namespace(self, key: ObjectKey) -> ClusterEvent:
         self.namespaces.pop(key.name, None)
         return self.topology.observe_namespace(key.name, {})
+
+    def _apply_other(self, value: StorageObject | JobObject | Queue | QueueUsage | Offer) -> ClusterEvent:
+        if isinstance(value, StorageObject):
+            return self.volumes.set_object(type(value), key_of(value), value)
+        if isinstance(value, JobObject):
+            return self.jobs.apply(value)
+        if isinstance(value, Queue | QueueUsage):
+            return self.queues.apply(value)
+        return self._apply_offer(value)
 
     def _apply_offer(self, value: Offer) -> ClusterEvent:
         match value:

@@ -19,6 +19,7 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import (
     CSIDriver,
@@ -42,6 +43,8 @@ KubernetesObject = (
     | StorageObject
     | SelectingObject
     | JobObject
+    | Queue
+    | QueueUsage
     | BindRequest
     | NodePool
     | NodeClaim
@@ -120,6 +123,8 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(PriorityClass, "scheduling.k8s.io/v1", "priorityclasses", (SCHEDULER,)),
     _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
     _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", (SCHEDULER,), "optional namespaced"),
+    _kind(Queue, "scheduling.run.ai/v2", "queues", (SCHEDULER,), "optional"),
+    _kind(QueueUsage, "dra-scheduler.dev/v1alpha1", "queueusages", (SCHEDULER,), "optional"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.

@@ -1,0 +1,99 @@
+"""Queues (scheduling.run.ai/v2, with KAI's fields) and the record of their past usage."""
+
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.conditions import Condition
+from kube_cel.quantity import Quantity
+
+DEVICE_QUOTAS_ANNOTATION = "dra-scheduler.dev/device-quotas"
+"""`spec.deviceResources` as JSON, for clusters where KAI's own CRD prunes the field."""
+NO_LIMIT = -1.0
+USAGE_NAME = "default"
+"""The name of the one QueueUsage that is read."""
+
+
+class QueueResource(Value, frozen=True):
+    """A queue's terms for one resource. -1 is unlimited, and an omitted field is 0, as in KAI."""
+
+    quota: float = 0.0
+    limit: float = 0.0
+    over_quota_weight: float = 0.0
+
+
+class QueueResources(Value, frozen=True):
+    """KAI's resources: `cpu` in millicores, `memory` in units of 10^6 bytes, `gpu` in devices."""
+
+    cpu: QueueResource | None = None
+    memory: QueueResource | None = None
+    gpu: QueueResource | None = None
+
+
+class DeviceQuota(Value, frozen=True):
+    """A queue's terms for a device resource, in devices. An entry with `device_classes` also defines the resource."""
+
+    name: str
+    device_classes: tuple[str, ...] = ()
+    capacity: str = ""
+    counter: str = ""
+    quota: float = 0.0
+    limit: float = NO_LIMIT
+    over_quota_weight: float = 1.0
+
+
+class QueueSpec(Value, frozen=True):
+    """A queue's place in the tree and its terms. The minimum runtimes are Go durations; empty inherits."""
+
+    display_name: str = ""
+    parent_queue: str = ""
+    priority: int = 100
+    preempt_min_runtime: str = ""
+    reclaim_min_runtime: str = ""
+    resources: QueueResources | None = None
+    device_resources: tuple[DeviceQuota, ...] = ()
+
+
+class QueueStatus(Value, frozen=True):
+    """The figures of a queue together with its descendants, by resource."""
+
+    child_queues: tuple[str, ...] = ()
+    allocated: dict[str, Quantity] = {}
+    allocated_non_preemptible: dict[str, Quantity] = {}
+    requested: dict[str, Quantity] = {}
+    fair_share: dict[str, Quantity] = {}
+    conditions: tuple[Condition, ...] = ()
+
+
+class Queue(Value, frozen=True):
+    """A tenant's part of the cluster."""
+
+    metadata: ObjectMeta
+    spec: QueueSpec = QueueSpec()
+    status: QueueStatus = QueueStatus()
+
+    @property
+    def name(self) -> str:
+        """The queue's name."""
+        return self.metadata.name
+
+
+class QueueUsageSpec(Value, frozen=True):
+    """How fast past usage decays, how often it is written (Go durations), and how much it counts (KAI's k)."""
+
+    half_life: str = "24h"
+    interval: str = "1m"
+    k_value: float = 1.0
+
+
+class QueueUsageStatus(Value, frozen=True):
+    """Decayed sums by resource, in units times seconds: of the cluster's capacity, and of each queue's allocation."""
+
+    last_update_time: str = ""
+    capacity: dict[str, float] = {}
+    queues: dict[str, dict[str, float]] = {}
+
+
+class QueueUsage(Value, frozen=True):
+    """The usage record. Time-based fair share is on while it exists."""
+
+    metadata: ObjectMeta
+    spec: QueueUsageSpec = QueueUsageSpec()
+    status: QueueUsageStatus = QueueUsageStatus()

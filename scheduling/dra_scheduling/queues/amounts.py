@@ -1,0 +1,77 @@
+"""Amounts of the resources that queues share, and the interface to what is charged."""
+
+from collections.abc import Mapping
+from types import MappingProxyType
+from typing import Protocol
+
+from dra_scheduling.basics.resources import CPU, amount_text
+from dra_scheduling.model.base import Value
+from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
+
+MEMORY, GPU = "memory", "gpu"
+NODE_RESOURCES = (CPU, MEMORY)
+BUILT_IN_RESOURCES = (GPU, CPU, MEMORY)
+
+Amounts = Mapping[str, int]
+"""By resource (`cpu`, `memory`, `gpu` or another device resource), in billionths of a core, a byte or a device."""
+NO_AMOUNTS: Amounts = MappingProxyType({})
+INFINITE = 1 << 160
+"""A quota or limit of -1. It is above any sum of quantities, so comparisons need no special case."""
+
+
+class DeviceResource(Value, frozen=True):
+    """A name for the devices of some DeviceClasses.
+
+    A device counts 1. With `capacity` a share counts the part of that capacity which it consumes, and with `counter`
+    a partition counts its part of that shared counter.
+    """
+
+    name: str
+    device_classes: tuple[str, ...]
+    capacity: str = ""
+    counter: str = ""
+
+
+class QueueCharges(Protocol):
+    """What queues hold and ask for. The figures of a queue include its descendants."""
+
+    @property
+    def requested_revision(self) -> int:
+        """A number that changes whenever a request or the total may have changed."""
+
+    def total(self) -> Amounts:
+        """Return the cluster's capacity, less what pods of other schedulers take."""
+
+    def charged(self, queue: str, /) -> Amounts:
+        """Return what the queue holds now, terminating pods included."""
+
+    def staying(self, queue: str, /) -> Amounts:
+        """Return what the queue holds once terminating pods and chosen victims are gone and promises are kept."""
+
+    def non_preemptible(self, queue: str, /) -> Amounts:
+        """Return the part of the charge that may not be evicted."""
+
+    def requested(self, queue: str, /) -> Amounts:
+        """Return what is staying plus what pending pods ask for."""
+
+
+def plus(left: Amounts, right: Amounts, times: int = 1) -> dict[str, int]:
+    """Return `left + times * right`."""
+    total = dict(left)
+    for name, amount in right.items():
+        total[name] = total.get(name, 0) + times * amount
+    return total
+
+
+def granule(resource: str) -> int:
+    """Return the amount that shares are rounded to: a millicore, a byte or a device."""
+    return NANO_PER_MILLI if resource == CPU else NANO_PER_UNIT
+
+
+def figure(resource: str, amount: int) -> str:
+    """Return an amount as a person writes it: `3500m` of cpu, `16Gi` of memory, `0.5` of a device."""
+    if amount >= INFINITE:
+        return "unlimited"
+    if resource in NODE_RESOURCES:
+        return amount_text(resource, amount // granule(resource))
+    return f"{amount / NANO_PER_UNIT:.3f}".rstrip("0").rstrip(".")

@@ -1,0 +1,191 @@
+"""The cluster's queues as a tree. It is rebuilt at the first question after a spec has changed."""
+
+from collections.abc import Mapping, Sequence
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.model.queues import USAGE_NAME, Queue, QueueUsage
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource
+from dra_scheduling.queues.queue_terms import QueueProblem, QueueTerms, terms_of
+
+ROOT = ""
+"""The parent of the top-level queues."""
+DEEPEST = 16
+"""The most levels. Every charge walks to the top, so a long chain would slow down everybody."""
+PARENT_PATH = "$.spec.parentQueue"
+SHOWN_NAMES = 4
+
+
+class _Links:
+    """What follows from all specs together."""
+
+    def __init__(self, terms: Mapping[str, QueueTerms]) -> None:
+        by_age = sorted(terms.values(), key=lambda one: (one.created, one.name))
+        self.ages = {one.name: index for index, one in enumerate(by_age)}
+        self.children: dict[str, list[str]] = {}
+        self.device_resources: dict[str, DeviceResource] = {}
+        for one in by_age:
+            self.children.setdefault(one.parent, []).append(one.name)
+            for resource in one.defined:
+                self.device_resources.setdefault(resource.name, resource)
+        self.paths: dict[str, tuple[str, ...]] = {}
+        self.detached: dict[str, QueueProblem] = {}
+        level = self.children.get(ROOT, [])
+        for _ in range(DEEPEST):
+            self.paths.update({name: (name, *self.paths.get(terms[name].parent, ())) for name in level})
+            level = [child for name in level for child in self.children.get(name, ())]
+        for one in by_age:
+            if one.name not in self.paths and one.name not in self.detached:
+                self._detach(one.name, terms)
+
+    def _detach(self, name: str, terms: Mapping[str, QueueTerms]) -> None:
+        """Find why a queue does not reach the top. All queues on the way have the same problem."""
+        walked: dict[str, int] = {}
+        while name in terms and name not in walked and name not in self.paths and name not in self.detached:
+            walked[name] = len(walked)
+            name = terms[name].parent
+        if name in self.detached:
+            problem = self.detached[name]
+        elif name in self.paths:
+            problem = QueueProblem("TooDeep", PARENT_PATH, f"queues may be nested at most {DEEPEST} levels deep")
+        elif name in walked:
+            cycle = in_short(sorted(list(walked)[walked[name] :]), SHOWN_NAMES)
+            problem = QueueProblem("ParentCycle", PARENT_PATH, f"the parents form a cycle: {cycle}")
+        else:
+            message = f"the parent of {list(walked)[-1]}, queue {name}, does not exist"
+            problem = QueueProblem("ParentNotFound", PARENT_PATH, message)
+        self.detached.update(dict.fromkeys(walked, problem))
+
+
+class QueueTree:
+    """The Queues of a cluster; false while there are none.
+
+    A queue that is missing, or that does not reach the top, stands alone and has no quota: its running pods stay
+    charged to its name, and can be reclaimed.
+    """
+
+    def __init__(self) -> None:
+        self.objects: dict[str, Queue] = {}
+        self.usage: QueueUsage | None = None
+        self.revision = 0
+        """Changes with the terms of any queue, but not with a status."""
+        self._terms: dict[str, QueueTerms] = {}
+        self._built: _Links | None = None
+
+    def __len__(self) -> int:
+        return len(self.objects)
+
+    def apply(self, value: Queue | QueueUsage) -> ClusterEvent:
+        """Add an object or take over its new state."""
+        if isinstance(value, QueueUsage):
+            return self._set_usage(value.metadata.name, value)
+        self.objects[value.name] = value
+        terms = terms_of(value)
+        if self._terms.get(value.name) == terms:
+            return ClusterEvent.NOTHING
+        self._terms[value.name] = terms
+        return self._changed()
+
+    def remove(self, kind: type[Queue | QueueUsage], name: str) -> ClusterEvent:
+        """Forget an object."""
+        if kind is QueueUsage:
+            return self._set_usage(name, None)
+        self.objects.pop(name, None)
+        return ClusterEvent.NOTHING if self._terms.pop(name, None) is None else self._changed()
+
+    @property
+    def attached(self) -> Mapping[str, tuple[str, ...]]:
+        """The queues that reach the top, with their paths; parents come before their children."""
+        return self._links.paths
+
+    @property
+    def device_resources(self) -> Mapping[str, DeviceResource]:
+        """The device resources that queues define, by name. Of two definitions the older queue's holds."""
+        return self._links.device_resources
+
+    @property
+    def resources(self) -> tuple[str, ...]:
+        """The names of all resources that are shared."""
+        return (*BUILT_IN_RESOURCES, *sorted(self.device_resources))
+
+    def path(self, queue: str) -> tuple[str, ...]:
+        """Return the queue and its ancestors, the top one last."""
+        return self._links.paths.get(queue) or (queue,)
+
+    def children(self, queue: str) -> Sequence[str]:
+        """Return the queues that name this one as their parent, oldest first."""
+        return self._links.children.get(queue, ())
+
+    def age(self, queue: str) -> int:
+        """Return the queue's place by creation time and name, 0 for the oldest."""
+        return self._links.ages.get(queue, len(self._terms))
+
+    def written_terms(self, queue: str) -> QueueTerms:
+        """Return the terms in the queue's spec, whether they are in force or not."""
+        return self._terms.get(queue) or QueueTerms(name=queue)
+
+    def terms(self, queue: str) -> QueueTerms:
+        """Return the terms that are in force."""
+        return self._terms[queue] if queue in self._links.paths else QueueTerms(name=queue)
+
+    def detachment(self, queue: str) -> QueueProblem | None:
+        """Return why an existing queue does not reach the top, or None."""
+        return self._links.detached.get(queue)
+
+    def errors(self, queue: str) -> tuple[QueueProblem, ...]:
+        """Return the problems for which neither the queue nor its descendants take new pods."""
+        detached, own = self.detachment(queue), self.written_terms(queue).errors
+        return own if detached is None else (detached, *own)
+
+    def refusal(self, queue: str) -> Refusal | None:
+        """Return why no new pod can run in the queue, or None. Without any Queues every name is good."""
+        if not self.objects:
+            return None
+        if queue not in self.objects:
+            advice = "create it, or name another one in the label kai.scheduler/queue"
+            return _refusal("QueueDoesNotExist", f"queue {queue} does not exist: {advice}")
+        for name in self.path(queue):
+            for error in self.errors(name):
+                return _refusal("QueueInvalid", f"queue {name} is invalid: {error.path[2:]}: {error.message}")
+        if children := self.children(queue):
+            names = in_short(children, SHOWN_NAMES)
+            return _refusal("QueueNotLeaf", f"queue {queue} has child queues ({names}): pods run in leaf queues only")
+        return None
+
+    def levelled(self, one: str, other: str) -> tuple[str, str]:
+        """Return the ancestors of two queues just below their lowest common one; where none is, the queues."""
+        pairs = zip(reversed(self.path(one)), reversed(self.path(other)), strict=False)
+        return next((pair for pair in pairs if pair[0] != pair[1]), (one, other))
+
+    def min_runtime(self, preemptor: str, victim: str) -> float:
+        """Return for how many seconds after its start a job of queue `victim` is safe from queue `preemptor`.
+
+        Inside a queue that is the nearest `preemptMinRuntime` upwards. Between queues it is the nearest
+        `reclaimMinRuntime` from the victim's levelled ancestor upwards (KAI's `lca` method).
+        """
+        if preemptor == victim:
+            found = [self.written_terms(name).preempt_min_runtime for name in self.path(victim)]
+        else:
+            path = self.path(self.levelled(preemptor, victim)[1])
+            found = [self.written_terms(name).reclaim_min_runtime for name in path]
+        return next((seconds for seconds in found if seconds is not None), 0.0)
+
+    @property
+    def _links(self) -> _Links:
+        if self._built is None:
+            self._built = _Links(self._terms)
+        return self._built
+
+    def _changed(self) -> ClusterEvent:
+        self._built = None
+        self.revision += 1
+        return ClusterEvent.QUEUES
+
+    def _set_usage(self, name: str, usage: QueueUsage | None) -> ClusterEvent:
+        if name == USAGE_NAME:
+            self.usage = usage
+        # Pods are woken only if the shares come out differently.
+        return ClusterEvent.NOTHING
+
+
+def _refusal(reason: str, message: str) -> Refusal:
+    return Refusal(reason=reason, message=message, wake=ClusterEvent.QUEUES | ClusterEvent.POD)

@@ -1,0 +1,150 @@
+"""Whether a job may take resources back from other queues, and from which of their jobs.
+
+Two queues are compared where their paths part (`QueueTree.levelled`). The rules are made so that no victim has the
+right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
+already losing pods does not pay for them twice.
+"""
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, plus
+from dra_scheduling.queues.fair_shares import ShareTable
+
+SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES
+
+
+class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
+    """A pending job: `demand` is what its queue would be charged for the pods that are to be placed now."""
+
+    queue: str
+    demand: Amounts
+    is_preemptible: bool = True
+
+
+class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
+    """What a queue is charged for pods that are evicted together. `is_surplus`: their gang runs on without them."""
+
+    queue: str
+    amounts: Amounts
+    is_surplus: bool = False
+
+
+class _Position(msgspec.Struct, frozen=True):
+    """What a queue holds, and may hold, when the search begins."""
+
+    name: str
+    held: Amounts
+    deserved: Amounts
+    entitled: Amounts
+
+
+class ReclaimRights:
+    """The rights of one job. Make it before anything is evicted or assumed by trial; it does not follow the trial."""
+
+    def __init__(self, table: ShareTable, reclaimer: Reclaimer, victim_queues: frozenset[str]) -> None:
+        """`victim_queues` are all queues whose jobs will be asked about."""
+        self._table = table
+        self._demand = {name: amount for name, amount in reclaimer.demand.items() if amount and name in table.shares}
+        self.refusal = self._own_refusal(reclaimer)
+        """Why the job may not reclaim at all, or None."""
+        pairs = {queue: table.tree.levelled(reclaimer.queue, queue) for queue in victim_queues}
+        positions = {
+            name: _Position(name, dict(table.charges.staying(name)), table.deserved(name), table.entitled(name))
+            for name in {name for pair in pairs.values() for name in pair}
+        }
+        self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}
+
+    def tally(self) -> "VictimTally":
+        """Return an empty set of victims."""
+        return VictimTally(self)
+
+    def payer(self, victim: VictimCharge) -> str:
+        """Return the victim's queue, or the ancestor of it that is compared with the reclaimer's side."""
+        return self._pairs[victim.queue][1].name
+
+    def protection(
+        self, victim: VictimCharge, taken: Amounts = NO_AMOUNTS, smallest: Amounts = NO_AMOUNTS
+    ) -> Refusal | None:
+        """Return why the victim may not be evicted, or None. Taking more from its payer never lifts a protection.
+
+        `taken` is what earlier victims cost the same payer, `smallest` the least that a whole job among them held.
+        """
+        if self.refusal is not None:
+            return self.refusal
+        own, other = self._pairs[victim.queue]
+        left = {name: other.held.get(name, 0) - taken.get(name, 0) for name in self._at_stake(victim)}
+        over = [name for name, amount in left.items() if amount > other.deserved[name]]
+        if not over:
+            return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
+        wanted = {name: own.held.get(name, 0) + amount for name, amount in self._demand.items()}
+        if all(amount <= own.deserved[name] for name, amount in wanted.items()):
+            return None
+        after = {name: left[name] - victim.amounts[name] for name in over if left[name] > other.entitled[name]}
+        if not after:
+            return _refusal("WithinFairShare", f"queue {other.name} has nothing above its fair share left to reclaim")
+        # An earlier victim that fits into the quota again could evict the reclaimer, which is above its own.
+        if all(name in smallest and rest + smallest[name] <= other.deserved[name] for name, rest in after.items()):
+            return _refusal("WithinQuota", f"queue {other.name} would lose a job that fits into its quota")
+        return self._saturation_refusal(own, wanted, other, after)
+
+    def _saturation_refusal(self, own: _Position, wanted: Amounts, other: _Position, after: Amounts) -> Refusal | None:
+        """Return a refusal if the reclaimer's department would end up above its share, and no less than the other."""
+        saturation = self._table.dominant_share(wanted, own.entitled)
+        is_entitled = any(other.entitled[name] for name in after) or not all(own.entitled[name] for name in wanted)
+        if saturation > 1 and is_entitled and saturation >= self._table.dominant_share(after, other.entitled):
+            return _refusal("OverFairShare", f"queue {own.name} would exceed its fair share as far as {other.name}")
+        return None
+
+    def _at_stake(self, victim: VictimCharge) -> list[str]:
+        """Return the resources that may justify the eviction: the job asks for them and the victim holds them.
+
+        Where devices change hands, cpu and memory count only if the cluster is short of them. Otherwise a cpu quota of
+        0 would void every device quota.
+        """
+        common = [name for name in self._demand if victim.amounts.get(name)]
+        if all(name in NODE_RESOURCES for name in common):
+            return common
+        return [name for name in common if name not in NODE_RESOURCES or name in self._table.contended]
+
+    def _own_refusal(self, job: Reclaimer) -> Refusal | None:
+        table = self._table
+        if (refusal := table.tree.refusal(job.queue)) is not None:
+            return refusal
+        for queue in () if job.is_preemptible else table.tree.path(job.queue):
+            if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
+                return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
+        if excess := self._excess(table.charges.staying(job.queue), table.fair_share(job.queue), "fair share"):
+            return _refusal("OverFairShare", f"queue {job.queue} {excess}")
+        return None
+
+    def _excess(self, held: Amounts, bound: Amounts, noun: str) -> str:
+        for name, amount in sorted(self._demand.items()):
+            if (wanted := held.get(name, 0) + amount) > bound[name]:
+                return f"would hold {figure(name, wanted)} {name}, above its {noun} of {figure(name, bound[name])}"
+        return ""
+
+
+class VictimTally:
+    """A growing set of victims, each justified by what its queue still held when it was taken."""
+
+    def __init__(self, rights: ReclaimRights) -> None:
+        self._rights = rights
+        self._taken: dict[str, Amounts] = {}
+        self._smallest: dict[str, dict[str, int]] = {}
+
+    def take(self, victim: VictimCharge) -> Refusal | None:
+        """Add the victim and return None, or return why it may not be added."""
+        payer = self._rights.payer(victim)
+        taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
+        refusal = self._rights.protection(victim, taken, smallest)
+        if refusal is None:
+            self._taken[payer] = plus(taken, victim.amounts)
+            for name, amount in () if victim.is_surplus else victim.amounts.items():
+                if amount:
+                    smallest[name] = min(amount, smallest.get(name, amount))
+        return refusal
+
+
+def _refusal(reason: str, message: str) -> Refusal:
+    return Refusal(reason=reason, message=message, wake=SHARES_CHANGE)
