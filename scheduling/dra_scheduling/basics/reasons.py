@@ -35,6 +35,8 @@ class ClusterEvent(IntFlag):
     """A storage object other than a claim changed, or a volume, capacity or attachment became free."""
     QUEUES = auto()
     """A Queue came, changed or went, or the fair shares changed."""
+    MEMBERS = auto()
+    """A member of a group was bound."""
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

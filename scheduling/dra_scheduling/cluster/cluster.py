@@ -76,6 +76,7 @@ class Cluster:
         self.scheduler_names = scheduler_names
         self.journal = Journal()
         """The inverses of what the open statement has done."""
+        self._statement: Statement | None = None
         self.changes = ChangeLog(self.journal)
         self.pools = PoolIndex(features)
         self.ledger = Ledger(cooldown, self.journal)
@@ -100,8 +101,7 @@ class Cluster:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
         match value:
             case Pod():
-                self.jobs.apply_pod(value)
-                return self.placements.apply_pod(value) | self.inventory.apply_pod(value)
+                return self.jobs.apply_pod(value) | self.placements.apply_pod(value) | self.inventory.apply_pod(value)
             case ResourceClaim():
                 return self.claims.apply(value)
             case BindRequest():
@@ -176,7 +176,15 @@ class Cluster:
             self.placements,
             self.inventory,
         )
-        return Statement(parts)
+        found = Statement(parts)
+        if not self.journal.is_open:
+            self._statement = found
+        return found
+
+    @property
+    def open_statement(self) -> Statement | None:
+        """The statement whose block is running, if any."""
+        return self._statement if self.journal.is_open else None
 
     @contextmanager
     def without_nomination(self, pod: Pod) -> Iterator[None]:

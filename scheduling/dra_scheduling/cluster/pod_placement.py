@@ -1,6 +1,6 @@
 """Finds the best node for one pod, with its devices and volumes, or the reasons why there is none."""
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 import msgspec
 
@@ -49,6 +49,12 @@ class NodeHints(msgspec.Struct, frozen=True, kw_only=True):
 
 
 NO_HINTS = NodeHints()
+HintsOf = Callable[[Pod], NodeHints]
+
+
+def no_hints(_: Pod) -> NodeHints:
+    """Return the hints of a pod that goes by its scores."""
+    return NO_HINTS
 
 
 def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:

@@ -14,7 +14,9 @@ from dra_scheduling.model.pods import Pod
 
 def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     """Return the claims of a pod that waits for a node, or the first thing that somebody else has to do before."""
-    claims = cluster.claims
+    claims, job = cluster.claims, cluster.jobs.group_of(pod)
+    if job is not None and job.fault is not None:
+        return job.fault
     refusal = gate_refusal(pod) or leftover_refusal(pod, claims.special_claims_of(pod))
     return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers)
 

@@ -1,6 +1,6 @@
 """One scheduling cycle: pods in order, each to the best node that takes it, or the reasons why none does."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
@@ -8,7 +8,8 @@ from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints, decide_pod, waiting
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting
+from dra_scheduling.cycle.allocate_gang import allocate_gang
 from dra_scheduling.cycle.messages import tied_to_plan
 from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
@@ -17,6 +18,7 @@ from dra_scheduling.model.bindrequests import (
     BindRequest,
     BindRequestSpec,
 )
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import (
     Assignment,
@@ -56,13 +58,16 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     and these as they were planned.
     Each has a budget of its own. One that fits nowhere, or whose budget ends, never holds up the others.
     """
-    outcomes: list[Outcome] = []
+    outcomes: dict[ObjectKey, Outcome] = {}
     steps = 0
     for pod in in_turn(cluster, pods):
-        outcome, spent = allocate(cluster, pod, new_budget())
-        outcomes.append(outcome)
-        steps += spent
-    return CycleResult(outcomes=tuple(outcomes), search_steps=steps)
+        # A member that the minimum does without has another turn as surplus.
+        while pod.key not in outcomes:
+            found, spent = allocate_job(cluster, (pod, *fellows_of(cluster, pod)), new_budget())
+            for outcome in found:
+                outcomes[outcome.pod.key] = outcome
+            steps += spent
+    return CycleResult(outcomes=tuple(outcomes.values()), search_steps=steps)
 
 
 def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LIMIT) -> BindRequest:
@@ -90,6 +95,28 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
             promise=assignment.promise,
         ),
     )
+
+
+def fellows_of(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
+    """Return the other pending members of the pod's gang."""
+    job = cluster.jobs.group_of(pod)
+    if job is None or not job.is_gang:
+        return ()
+    return [one for one in cluster.jobs.members(job) if cluster.is_pending(one) and one.key != pod.key]
+
+
+def allocate_job(
+    cluster: Cluster, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf = no_hints
+) -> tuple[Sequence[Outcome], int]:
+    """Return the outcomes of the first pod's turn, counted in the cluster at once, and the search steps.
+
+    The other pods are its fellows. Those that the job's next step does not need have no outcome.
+    """
+    job = cluster.jobs.group_of(pods[0])
+    if job is not None and job.is_gang:
+        return allocate_gang(cluster, job, pods, budget, hints)
+    outcome, steps = allocate(cluster, pods[0], budget, hints(pods[0]))
+    return (outcome,), steps
 
 
 def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints = NO_HINTS) -> tuple[Outcome, int]:

@@ -70,8 +70,13 @@ NO_DECISIONS = Decisions()
 
 
 def decided(*outcomes: Assignment | PodCondition) -> Decisions:
-    """Return the decisions about some pods, each BindRequest on its own."""
+    """Return the decisions about some pods, the members of a gang in one group."""
+    groups: dict[tuple[str, str], list[Assignment]] = {}
+    for one in outcomes:
+        if isinstance(one, Assignment):
+            meta = one.pod.metadata
+            groups.setdefault((meta.namespace, one.gang[0] if one.gang else meta.name), []).append(one)
     return Decisions(
-        bind_groups=tuple(BindGroup((one,)) for one in outcomes if isinstance(one, Assignment)),
+        bind_groups=tuple(BindGroup(tuple(members)) for members in groups.values()),
         conditions=tuple(one for one in outcomes if not isinstance(one, Assignment)),
     )

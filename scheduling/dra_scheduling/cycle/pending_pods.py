@@ -38,6 +38,8 @@ class PendingPods:
         self.failed_nodes = dict(known.failed_nodes)
         """By pod UID, the nodes on which a bind with volumes failed, oldest failure first."""
         self._failed: dict[ObjectKey, BindRequest] = {}
+        self._regrouped: list[Pod] = []
+        cluster.jobs.watchers.append(self._regrouped.extend)
 
     @property
     def state(self) -> PendingState:
@@ -60,6 +62,7 @@ class PendingPods:
 
     def changed(self, value: KubernetesObject, now: float) -> None:
         """Take note of a pod or BindRequest that the cluster has taken in."""
+        self._retry_regrouped(now)
         if isinstance(value, BindRequest):
             self._remember(value)
             self._note_failure(value.pod_key, now)
@@ -70,6 +73,7 @@ class PendingPods:
 
     def removed(self, value: KubernetesObject, now: float) -> None:
         """Take note of an object that the cluster has removed."""
+        self._retry_regrouped(now)
         if isinstance(value, BindRequest):
             self._failed.pop(value.pod_key, None)
             self._look_at(value.pod_key, now)
@@ -102,6 +106,11 @@ class PendingPods:
         """Let a pod back off whose decision could not be written, if it is still there."""
         if self._is_there(key, uid):
             self.queue.failed(uid, 1, now)
+
+    def _retry_regrouped(self, now: float) -> None:
+        if self._regrouped:
+            self.queue.retry(self._regrouped, now)
+            self._regrouped.clear()
 
     def _remember(self, request: BindRequest) -> None:
         if request.phase == FAILED:

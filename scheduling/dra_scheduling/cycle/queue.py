@@ -18,6 +18,7 @@ from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
+from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod, Turn, claim_keys
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget
 
@@ -133,6 +134,18 @@ class SchedulingQueue:
         """Make the pods ready that wait for this NodeClaim, and only these."""
         for uid in list(self._by_node_claim.get(node_claim, ())):
             self._make_ready(uid, self._entries[uid], now)
+
+    def retry(self, pods: Iterable[Pod], now: float) -> None:
+        """Make those of the pods ready that wait for a change."""
+        for pod in pods:
+            entry = self._entries.get(pod.metadata.uid)
+            if entry is not None and entry.state is EntryState.WAITING:
+                self._let_try(pod.metadata.uid, entry, now)
+
+    def may_try(self, pod: Pod) -> bool:
+        """Whether the pod is in the queue and not backing off."""
+        entry = self._entries.get(pod.metadata.uid)
+        return entry is not None and entry.state is not EntryState.HELD
 
     def failed(self, uid: str, attempts: int, at: float) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment.
@@ -321,4 +334,5 @@ def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
 
 def _read_by_decisions(pod: Pod) -> object:
     status = pod.status
-    return (pod.spec, pod.metadata.labels, status.resource_claim_statuses, status.extended_resource_claim_status)
+    claims = status.resource_claim_statuses, status.extended_resource_claim_status
+    return pod.spec, pod.metadata.labels, pod.metadata.annotations.get(POD_GROUP_ANNOTATION), claims

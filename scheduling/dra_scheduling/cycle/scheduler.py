@@ -4,16 +4,12 @@ Time is passed in, as seconds since 1970. Nothing is read, written, logged or me
 events, the outcomes of the loop's own writes included, and what is to be done is returned as `Decisions`.
 """
 
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Generator, Iterable
 from typing import Any, cast
 
-from msgspec.structs import replace
-
-from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED, allocate
-from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
+from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (
     BindRequestWrite,
@@ -28,11 +24,11 @@ from dra_scheduling.cycle.events import (
     changes_cluster,
 )
 from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.job_turns import LEAST_STEPS, JobTurns
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
-from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.cycle.pending_pods import PendingPods
-from dra_scheduling.cycle.provision import Provisioner, ProvisionState, is_for_nodes
-from dra_scheduling.cycle.reporter import SILENT, CycleReporter, Phase
+from dra_scheduling.cycle.provision import Provisioner, ProvisionState
+from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
@@ -43,13 +39,9 @@ from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
 from dra_scheduling.wire import KubernetesObject, key_of
 
 AT_ONCE = 0.0
-LEAST_STEPS = 25
-"""What a pod costs at least, in search steps."""
 
 
 class Scheduler:
@@ -94,9 +86,8 @@ class Scheduler:
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
         self._late: list[tuple[Event, float]] = []
-        self._refused: dict[str, Unschedulable] = {}
+        self._turns = JobTurns(self.cluster, self._pods, self._provisioner, self._forced, deadlines, reporter)
         self._has_looked = False
-        self._is_promise_ended = False
         self._openings = self.cluster.topology.openings
 
     def observe(self, event: Event, now: float) -> None:
@@ -107,7 +98,7 @@ class Scheduler:
         self._advance(now)
         if changes_cluster(event):
             # What the nodes have said holds no longer.
-            self._refused.clear()
+            self._turns.refused.clear()
         try:
             self._take_in(event, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this event alone
@@ -202,7 +193,7 @@ class Scheduler:
 
     def _retry(self, change: ClusterEvent, now: float) -> None:
         if change:
-            self._refused.clear()
+            self._turns.refused.clear()
             self._pods.queue.wake(change, now)
 
     def _take_in(self, event: Event, now: float) -> None:
@@ -259,8 +250,8 @@ class Scheduler:
 
     def _let_in(self, now: float) -> None:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
-        if self._is_promise_ended and self._plan is None:
-            self._is_promise_ended = False
+        if self._turns.is_promise_ended and self._plan is None:
+            self._turns.is_promise_ended = False
             self._retry(RELEASED, now)
         openings = self.cluster.topology.openings
         if openings != self._openings and self._plan is None:
@@ -292,8 +283,10 @@ class Scheduler:
             if provisioner is not None:
                 self._pods.queue.wake(provisioner.backoff_ended(now), now)
                 if provisioner.is_due(now):
-                    self._plan = self._planned(provisioner, now)
-        return self._allocated_ready(now, steps) if self._plan is None else self._go_on(self._plan, steps)
+                    self._plan = self._turns.planned(provisioner, self._vanished, now)
+        if self._plan is None:
+            return self._turns.allocate_ready(now, min(self.settings.cycle_pods, self._room), steps)
+        return self._go_on(self._plan, steps)
 
     def _decide_nodes(self, disruptor: Disruptor, now: float) -> tuple[Step, ...]:
         """Return what is to be written so that nodes go; nothing new while pods wait for a decision."""
@@ -315,82 +308,3 @@ class Scheduler:
                     self.observe(event, when)
                 return cast("Decisions", end.value)
         return NO_DECISIONS
-
-    def _planned(self, provisioner: Provisioner, now: float) -> Generator[int, None, Decisions]:
-        """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
-        outcomes: list[Outcome] = []
-        for pod in in_turn(self.cluster, self._pods.queue.take_waiting(provisioner.take(now))):
-            outcome: Outcome | None = self._refused.get(pod.metadata.uid)
-            if outcome is None:
-                outcome, steps = self._allocated(pod, now)
-                yield steps
-            if outcome is not None:
-                outcomes.append(outcome)
-        left = [one for one in outcomes if isinstance(one, Unschedulable) and is_for_nodes(one)]
-        kept = {one.pod.metadata.uid for one in left}
-        others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
-        with self._reporter.timed(Phase.PLAN):
-            plans = yield from provisioner.plan(
-                left, ExpectedDevices(self._vanished.awaited, self._forced.sources), now
-            )
-        for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
-            self._settle(condition, now)
-        if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
-            self._pods.queue.wake(ClusterEvent.DOMAINS, now)
-        of_nodes = decided(*others)
-        conditions = (*of_nodes.conditions, *plans.conditions)
-        return replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions)
-
-    def _allocated_ready(self, now: float, steps: int) -> Decisions:
-        """Return what becomes of the pods that are ready, as far as the steps suffice."""
-        pods = in_turn(self.cluster, self._pods.queue.take(now, min(self.settings.cycle_pods, self._room)))
-        if not pods:
-            return NO_DECISIONS
-        outcomes: list[Outcome] = []
-        spent = 0
-        with self._reporter.timed(Phase.ALLOCATE):
-            for number, pod in enumerate(pods):
-                if spent >= steps:
-                    self._pods.queue.put_back(pods[number:], now)
-                    break
-                outcome, taken = self._allocated(pod, now)
-                spent += max(taken, LEAST_STEPS)
-                if outcome is not None:
-                    outcomes.append(outcome)
-        return decided(*self._considered(outcomes, now))
-
-    def _allocated(self, pod: Pod, now: float) -> tuple[Outcome | None, int]:
-        """Return what the nodes say to the pod, None after a defect, and the steps that this took."""
-        self._reporter.allocating(pod)
-        budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
-        promise = self.cluster.placements.promise_of(pod.metadata.uid)
-        try:
-            only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
-            hints = NodeHints(failed=self._pods.failed_nodes.get(pod.metadata.uid, ()), only=only)
-            outcome, steps = allocate(self.cluster, pod, budget, hints)
-        except Exception as error:  # noqa: BLE001  whatever it is, it concerns this pod alone
-            self.cluster.forget(pod.metadata.uid)
-            self._pods.queue.failed(pod.metadata.uid, 1, now)
-            self._reporter.failed(Phase.ALLOCATE, error, (pod,))
-            return None, 0
-        finally:
-            if promise is not None and self.cluster.placements.promise_of(pod.metadata.uid) is None:
-                self._is_promise_ended = True
-        self._reporter.allocated(outcome, steps)
-        return self._forced.explained(outcome), steps
-
-    def _considered(self, outcomes: Sequence[Outcome], now: float) -> list[Assignment | PodCondition]:
-        """Return what is decided about these pods; those that are to be planned for first are left out."""
-        found: list[Assignment | PodCondition] = []
-        for outcome in outcomes:
-            told = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
-            self._settle(told or outcome, now)
-            if isinstance(outcome, Unschedulable):
-                self._refused[outcome.pod.metadata.uid] = outcome
-            if told is not None:
-                found.append(told)
-        return found
-
-    def _settle(self, outcome: Outcome | Nominated, now: float) -> None:
-        self._pods.settle(outcome, now)
-        self._reporter.decided(outcome)

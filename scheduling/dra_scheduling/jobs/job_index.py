@@ -75,8 +75,8 @@ class JobIndex:
         times = (seconds_of(pod.status.start_time) for pod in self.placed(job))
         return max(seconds_of(job.last_start), min(filter(None, times), default=0.0))
 
-    def apply_pod(self, pod: Pod) -> None:
-        """Take over the pod's membership."""
+    def apply_pod(self, pod: Pod) -> ClusterEvent:
+        """Take over the pod's membership, before the placements see it; return what pods this could help."""
         membership = membership_of(pod)
         if self._memberships and self._memberships.get(pod.key) != membership:
             self.remove_pod(pod.key)
@@ -86,6 +86,10 @@ class JobIndex:
             if members.get(pod.key) != pod.spec.priority:
                 members[pod.key] = pod.spec.priority
                 self._settle(membership.job)
+            before = self._placements.pods.get(pod.key)
+            if pod.spec.node_name and not (before and before.spec.node_name):
+                return ClusterEvent.MEMBERS
+        return ClusterEvent.NOTHING
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""

@@ -33,6 +33,10 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     """Whether the pod was nominated to a node before."""
     promise: BindPromise | None = None
     """Set if the place is only promised, and victims have to go first."""
+    gang: tuple[str, ...] = ()
+    """The names of the pods that are bound all or none, this one among them. Empty if it stands alone."""
+    follows: str = ""
+    """The name of a pod that has to be bound first: this one is surplus of a gang whose minimum is being bound."""
 
     @property
     def is_plain(self) -> bool:
@@ -40,7 +44,8 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
         status = self.pod.status
         has_devices = self.pod.spec.resource_claims or self.extended is not None
         has_leftovers = status.extended_resource_claim_status or status.node_allocatable_resource_claim_statuses
-        return not (has_devices or has_leftovers or self.volumes or self.was_promised or self.promise)
+        depends_on_others = self.was_promised or self.promise or self.gang or self.follows
+        return not (has_devices or has_leftovers or self.volumes or depends_on_others)
 
 
 class VolumeUse(msgspec.Struct, frozen=True):

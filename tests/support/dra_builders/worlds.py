@@ -7,6 +7,7 @@ library, to `dra simulate` or to an API server.
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from dra_builders.groups import member_of, pod_group, topology
 from dra_builders.pod_terms import pod_affinity, spread_constraint
 from dra_builders.shorthand import (
     CLASSES,
@@ -215,6 +216,8 @@ def pod(name: str, said: Json) -> Iterator[Json]:
     meta: Json = {"deletionTimestamp": SOON} if said.get("deleting") else {}
     if "labels" in said:
         meta["labels"] = said["labels"]
+    if "group" in said:
+        meta = merged(meta, member_of(said["group"]))
     if "daemon" in said:
         owner = {"apiVersion": "apps/v1", "kind": "DaemonSet", "name": said["daemon"], "uid": said["daemon"]}
         meta |= {"ownerReferences": [{**owner, "controller": True}]}
@@ -316,6 +319,8 @@ MAKERS = {
     "devicetaints": taint_rule,
     "nodes": node,
     "nodeclaims": node_claim,
+    "topologies": topology,
+    "groups": pod_group,
     **STORAGE_MAKERS,
 }
 WORDS = frozenset({*MAKERS, "classes", "objects", "slices", "claims", "pods"})

@@ -1,0 +1,133 @@
+"""Gives pending jobs their turns: on the nodes first, then in a plan for new nodes.
+
+The queue holds pods. When a member of a gang has its turn, the other pending members are decided with it.
+"""
+
+from collections.abc import Generator, Iterable
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import NodeHints
+from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, fellows_of
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
+from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.order import in_turn
+from dra_scheduling.cycle.pending_pods import PendingPods
+from dra_scheduling.cycle.provision import Provisioner, is_for_nodes
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.cycle.vanished_slices import VanishedSlices
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
+
+LEAST_STEPS = 25
+"""What a pod costs at least, in search steps."""
+
+
+class JobTurns:
+    """Decides about the pods that the queue hands out, and puts each back according to its outcome."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        pods: PendingPods,
+        provisioner: Provisioner | None,
+        forced: ForcedDeletions,
+        deadlines: SearchDeadlines,
+        reporter: CycleReporter,
+    ) -> None:
+        self.cluster = cluster
+        self._pods, self._provisioner, self._forced = pods, provisioner, forced
+        self._deadlines, self._reporter = deadlines, reporter
+        self.refused: dict[str, Unschedulable] = {}
+        """By pod UID, the refusals since the last change of the cluster."""
+        self.is_promise_ended = False
+
+    def planned(
+        self, provisioner: Provisioner, vanished: VanishedSlices, now: float
+    ) -> Generator[int, None, Decisions]:
+        """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
+        found: dict[str, Outcome] = {}
+        for pod in in_turn(self.cluster, self._pods.queue.take_waiting(provisioner.take(now))):
+            uid = pod.metadata.uid
+            if uid in self.refused:
+                found.setdefault(uid, self.refused[uid])
+            elif uid not in found:
+                yield self._take_turn(pod, found, now)
+        outcomes = found.values()
+        left = [one for one in outcomes if isinstance(one, Unschedulable) and is_for_nodes(one)]
+        kept = {one.pod.metadata.uid for one in left}
+        others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
+        with self._reporter.timed(Phase.PLAN):
+            plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
+        for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
+            self._settle(condition, now)
+        if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
+            self._pods.queue.wake(ClusterEvent.DOMAINS, now)
+        of_nodes = decided(*others)
+        conditions = (*of_nodes.conditions, *plans.conditions)
+        return replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions)
+
+    def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
+        """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
+        pods = in_turn(self.cluster, self._pods.queue.take(now, limit))
+        if not pods:
+            return NO_DECISIONS
+        outcomes: dict[str, Outcome] = {}
+        spent = 0
+        with self._reporter.timed(Phase.ALLOCATE):
+            for number, pod in enumerate(pods):
+                if spent >= steps:
+                    self._pods.queue.put_back(pods[number:], now)
+                    break
+                if pod.metadata.uid not in outcomes:
+                    spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
+        return decided(*self._considered(outcomes.values(), now))
+
+    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
+        """Add the outcomes of the pod's turn by UID, none after a defect; return the steps that it took."""
+        self._reporter.allocating(pod)
+        budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+        promise = self.cluster.placements.promise_of(pod.metadata.uid)
+        try:
+            fellows = filter(self._pods.queue.may_try, fellows_of(self.cluster, pod))
+            found, steps = allocate_job(self.cluster, (pod, *fellows), budget, self._hints)
+        except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+            self.cluster.forget(pod.metadata.uid)
+            self._pods.queue.failed(pod.metadata.uid, 1, now)
+            self._reporter.failed(Phase.ALLOCATE, error, (pod,))
+            return 0
+        finally:
+            if promise is not None and self.cluster.placements.promise_of(pod.metadata.uid) is None:
+                self.is_promise_ended = True
+        for outcome in found:
+            self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
+            outcomes[outcome.pod.metadata.uid] = self._forced.explained(outcome)
+        if pod.metadata.uid not in outcomes:
+            # The minimum was met without it, so it has another turn as surplus.
+            self._pods.queue.put_back((pod,), now)
+        return steps
+
+    def _hints(self, pod: Pod) -> NodeHints:
+        only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
+        return NodeHints(failed=self._pods.failed_nodes.get(pod.metadata.uid, ()), only=only)
+
+    def _considered(self, outcomes: Iterable[Outcome], now: float) -> list[Assignment | PodCondition]:
+        """Return what is decided about these pods; those that are to be planned for first are left out."""
+        found: list[Assignment | PodCondition] = []
+        for outcome in outcomes:
+            told = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
+            self._settle(told or outcome, now)
+            if isinstance(outcome, Unschedulable):
+                self.refused[outcome.pod.metadata.uid] = outcome
+            if told is not None:
+                found.append(told)
+        return found
+
+    def _settle(self, outcome: Outcome | Nominated, now: float) -> None:
+        self._pods.settle(outcome, now)
+        self._reporter.decided(outcome)
