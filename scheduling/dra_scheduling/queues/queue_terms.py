@@ -18,7 +18,7 @@ MOST_DEVICE_RESOURCES = 32
 ANNOTATION_PATH = f"$.metadata.annotations['{DEVICE_QUOTAS_ANNOTATION}']"
 
 
-class Allowance(NamedTuple):
+class ResourceTerms(NamedTuple):
     """A queue's terms for one resource, in billionths; quota and limit may be `INFINITE`."""
 
     quota: int
@@ -26,9 +26,9 @@ class Allowance(NamedTuple):
     weight: int
 
 
-UNRESTRICTED = Allowance(INFINITE, INFINITE, NANO_PER_UNIT)
+UNRESTRICTED = ResourceTerms(INFINITE, INFINITE, NANO_PER_UNIT)
 """For cpu and memory where a queue does not name them."""
-BEST_EFFORT = Allowance(0, INFINITE, NANO_PER_UNIT)
+BEST_EFFORT = ResourceTerms(0, INFINITE, NANO_PER_UNIT)
 """For a device resource that a queue does not name. Any quota here would be taken from the queues that do."""
 
 
@@ -47,7 +47,7 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     created: str = ""
     parent: str = ""
     priority: int = 0
-    allowances: Mapping[str, Allowance] = {}
+    allowances: Mapping[str, ResourceTerms] = {}
     paths: Mapping[str, str] = {}
     """By resource, where its terms are written."""
     defined: tuple[DeviceResource, ...] = ()
@@ -55,7 +55,7 @@ class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     reclaim_min_runtime: float | None = None
     errors: tuple[QueueProblem, ...] = ()
 
-    def allowance(self, resource: str) -> Allowance:
+    def allowance(self, resource: str) -> ResourceTerms:
         """Return the terms for a resource, named by the queue or not."""
         return self.allowances.get(resource, BEST_EFFORT)
 
@@ -103,10 +103,10 @@ def exact(number: float, unit: int = NANO_PER_UNIT) -> int:
     return min(INFINITE, int(Decimal(repr(number)) * unit)) if isfinite(number) and number > 0 else 0
 
 
-def _allowance(resource: str, written: QueueResource | DeviceQuota) -> Allowance:
+def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceTerms:
     unit = SPEC_UNITS.get(resource, NANO_PER_UNIT)
     quota, limit = (INFINITE if one == NO_LIMIT else exact(one, unit) for one in (written.quota, written.limit))
-    return Allowance(quota, limit, exact(written.over_quota_weight))
+    return ResourceTerms(quota, limit, exact(written.over_quota_weight))
 
 
 def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
