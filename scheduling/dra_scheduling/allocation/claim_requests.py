@@ -107,6 +107,19 @@ class ParsedClaim(msgspec.Struct, frozen=True, kw_only=True):
         """What tables and messages call the claim."""
         return self.title.name
 
+    def restricted_to(self, allowed: frozenset[str]) -> "ParsedClaim":
+        """Return the claim with only the alternatives of these names, which keep their ranks. Empty allows all."""
+        if not allowed:
+            return self
+        requests, places = [], {}
+        for number, request in enumerate(self.requests):
+            kept = {place: one for place, one in enumerate(request.alternatives) if one.name in allowed}
+            places.update({(number, old): (number, new) for new, old in enumerate(kept)})
+            requests.append(msgspec.structs.replace(request, alternatives=tuple(kept.values())))
+        scopes = ((rule, frozenset(places[one] for one in rule.scope if one in places)) for rule in self.rules)
+        rules = tuple(msgspec.structs.replace(rule, scope=scope) for rule, scope in scopes if scope)
+        return msgspec.structs.replace(self, requests=tuple(requests), rules=rules)
+
     def config_of(self, chosen: Sequence[Alternative]) -> tuple[DeviceAllocationConfiguration, ...]:
         """Return what an allocation carries for the chosen alternatives, one a request: of classes, then of the claim.
 

@@ -37,6 +37,8 @@ class ClusterEvent(IntFlag):
     """A Queue came, changed or went, or the fair shares changed."""
     MEMBERS = auto()
     """A member of a group was bound."""
+    CHARGES = auto()
+    """A queue is charged less than before."""
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

@@ -11,6 +11,10 @@ from typing import Any
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.charges.device_measure import DEFAULT_GPU
+from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.limits import QueueLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import Reach
@@ -39,6 +43,8 @@ from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
 from dra_scheduling.model.workloads import SelectingObject
+from dra_scheduling.queues.amounts import DeviceResource
+from dra_scheduling.queues.fair_shares import FairShares
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
@@ -72,6 +78,7 @@ class Cluster:
         rules: tuple[Rule[Any], ...] = RULES,
         profile: Profile = PACK,
         topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS,
+        gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
         self.scheduler_names = scheduler_names
         self.journal = Journal()
@@ -91,14 +98,36 @@ class Cluster:
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
         self.jobs = JobIndex(self.placements)
         self._images = NodeImages(self.changes)
-        self._rulebook = Rulebook(rules, RuleView(self.topology, self.volumes, self._images), profile)
-        self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.inventory = Inventory(features, node_class_groups)
+        self.charges = ClusterCharges(
+            ChargeSources(
+                scheduler_names,
+                self.nodes,
+                self.pools,
+                self.classes,
+                self.claims,
+                self.inventory.claim_templates,
+                self.placements,
+                self.jobs,
+                self.queues,
+            ),
+            self.journal,
+            gpu,
+        )
+        self.limits = QueueLimits(self.charges, self.journal)
+        self.shares = FairShares(self.queues, self.charges)
+        view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict)
+        self._rulebook = Rulebook(rules, view, profile)
+        self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.features = features
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
+        change = self._apply(value)
+        return change | self.charges.observed(type(value), value) if self.queues.revision else change
+
+    def _apply(self, value: KubernetesObject) -> ClusterEvent:
         match value:
             case Pod():
                 return self.jobs.apply_pod(value) | self.placements.apply_pod(value) | self.inventory.apply_pod(value)
@@ -115,6 +144,12 @@ class Cluster:
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
+        if kind is Pod:
+            # Its claims stay charged to its queue until they are deallocated.
+            self.charges.book()
+        return self._remove(kind, key) | self.charges.observed(kind)
+
+    def _remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         removals: dict[type[KubernetesObject], Callable[[ObjectKey], ClusterEvent]] = {
             Pod: self._remove_pod,
             ResourceClaim: self.claims.remove,
@@ -179,6 +214,8 @@ class Cluster:
         found = Statement(parts)
         if not self.journal.is_open:
             self._statement = found
+            # The capacity is not to be read while a trial has closed nodes.
+            self.charges.book()
         return found
 
     @property
@@ -222,6 +259,7 @@ class Cluster:
 
     def _apply_node(self, node: Node) -> ClusterEvent:
         self._images.apply(node)
+        self.charges.touch_node(node.name, node)
         state = self.nodes.get(node.name)
         if state is None or state.node.spec.provider_id != node.spec.provider_id:
             if state is not None:
@@ -242,6 +280,7 @@ class Cluster:
         return change | self.topology.observe_node(node.name, node)
 
     def _remove_node(self, key: ObjectKey) -> ClusterEvent:
+        self.charges.touch_node(key.name, None)
         state = self.nodes.pop(key.name, None)
         if state is not None:
             self._leave_machine(state.node)
@@ -319,6 +358,7 @@ class Cluster:
 
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
         self.changes.reach_changed(reach)
+        self.charges.touch_nodes(reach)
         return ClusterEvent.SLICES if reach.is_everywhere or reach.nodes else ClusterEvent.NOTHING
 
     def _classes_changed(self, before: int) -> ClusterEvent:

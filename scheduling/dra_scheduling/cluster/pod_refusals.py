@@ -31,6 +31,8 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
     if isinstance(found, Refusal):
         # Repairing a claim would not help a pod that a rule refuses anyway.
         return cluster.pod_classes.rule_refusal(pod) or found
+    if found.refusal is None and isinstance(limit := cluster.limits.verdict(pod), Refusal):
+        return limit
     return found.refusal or found
 
 

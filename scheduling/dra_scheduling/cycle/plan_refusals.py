@@ -31,7 +31,7 @@ class PlanRefusals:
 
     def __init__(self, cluster: Cluster, state: Mapping[str, KeptRefusal]) -> None:
         self._cluster = cluster
-        self._supply = self._domains = 0
+        self._supply = self._domains = self._charges = 0
         self._refusals: dict[str, _Refusal] = {}
         for kept in state.values():
             self.keep(kept)
@@ -64,6 +64,7 @@ class PlanRefusals:
         """Outdate the refusals that a change of these kinds could lift."""
         self._supply += bool(change & (ClusterEvent.SUPPLY | ClusterEvent.CLASSES))
         self._domains += ClusterEvent.DOMAINS in change
+        self._charges += bool(change & (ClusterEvent.CHARGES | ClusterEvent.QUEUES))
 
     def _kept(self, one: _Refusal) -> KeptRefusal:
         is_current = one.revision == self._revision_for(one.refused)
@@ -74,6 +75,7 @@ class PlanRefusals:
         cluster, wake = self._cluster, refused.wake
         return (
             self._supply,
+            self._charges if wake & ClusterEvent.CHARGES else 0,
             cluster.changes.upheavals if wake & (ClusterEvent.DEVICES | ClusterEvent.SLICES) else 0,
             self._domains + cluster.topology.openings if wake & ClusterEvent.DOMAINS else 0,
         )

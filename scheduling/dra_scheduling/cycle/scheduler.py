@@ -79,6 +79,7 @@ class Scheduler:
         self._cooldown.restart(known.cooldown)
         self._forced = ForcedDeletions(self.cluster, settings.cooldown_seconds, known.forced_deletions)
         self.cluster.ledger.restore_charges(known.charges)
+        self.cluster.charges.restore(known.last_charges)
         self._vanished = VanishedSlices(self.cluster, settings.republish_seconds, known.vanished_pools)
         self._pods = PendingPods(self.cluster, self._forget_plan, known.pending)
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
@@ -161,6 +162,7 @@ class Scheduler:
             disrupt=self._disruptor.state if self._disruptor is not None else None,
             cooldown=self._cooldown.state,
             charges=self.cluster.ledger.charges,
+            last_charges=self.cluster.charges.state,
             forced_deletions=self._forced.state,
             vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),

@@ -3,6 +3,8 @@
 from typing import Any
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.charges.device_measure import DEFAULT_GPU
+from dra_scheduling.charges.entries import LastCharge
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
@@ -19,6 +21,7 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.provisioning.expected_devices import VanishedPool
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment, Promise
 
 CYCLE_PODS = 100
@@ -40,6 +43,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     cycle_pods: int = CYCLE_PODS
     profile: str = PACK.name
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
+    gpu: DeviceResource = DEFAULT_GPU
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
 
@@ -53,6 +57,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             rules=rules,
             profile=profile_named(self.profile),
             topology_args=self.topology_args,
+            gpu=self.gpu,
         )
 
 
@@ -65,6 +70,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     disrupt: DisruptState | None = None
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
+    last_charges: tuple[LastCharge, ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()

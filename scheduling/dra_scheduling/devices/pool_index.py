@@ -4,6 +4,8 @@ A pool is a driver and a name. Only slices of its highest generation in the whol
 all there is judged for the whole cluster too, before anything is filtered by node.
 """
 
+from collections.abc import Mapping
+
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices.generations import INCOMPLETE, INVALID, Pool, number_of
@@ -16,7 +18,7 @@ from dra_scheduling.devices.indexed_slice import (
     Reach,
     ignored_selectors,
 )
-from dra_scheduling.devices.ledger import Charge, Ledger
+from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
@@ -120,6 +122,11 @@ class PoolIndex:
     def find(self, key: PoolKey) -> Pool | None:
         """Return the pool of that name."""
         return self._pools.get(key)
+
+    def counters(self, key: PoolKey) -> Mapping[CounterKey, int]:
+        """Return the shared counters of a pool, none if it is not published."""
+        pool = self._pools.get(key)
+        return {} if pool is None else pool.totals
 
     def forget_node(self, name: str) -> None:
         """Drop what is kept for a node that went or whose labels changed."""

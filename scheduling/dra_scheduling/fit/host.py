@@ -10,6 +10,7 @@ from typing import ClassVar, NamedTuple, Protocol
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
+from dra_scheduling.charges.device_measure import CounterLookup
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_needs import ExtendedNeed
@@ -39,6 +40,7 @@ class MachineDevices(NamedTuple):
     machine: str
     uses: Sequence[ClaimUse] | Refusal
     device_of: DeviceLookup
+    counters_of: CounterLookup
 
 
 class ResourceHost(ABC):
@@ -101,6 +103,19 @@ class ResourceHost(ABC):
     @abstractmethod
     def found_devices(self) -> Iterable[MachineDevices]:
         """Return what `require_devices` found; devices that take nothing of their node may be left out."""
+
+    @abstractmethod
+    def all_devices(self) -> Iterable[MachineDevices]:
+        """Return everything that `require_devices` found."""
+
+    @abstractmethod
+    def require_machines(self, classes: Sequence[str]) -> bool:
+        """Keep these classes of machines, as `all_devices` names them; return whether there are any."""
+
+    def search_again(self, need: ExtendedNeed) -> Refusal | None:
+        """Like `require_devices`, for another need and in place of the last search."""
+        self.need = need
+        return self.require_devices()
 
     @abstractmethod
     def require_totals(self, totals: Mapping[str, Resources | Refusal]) -> bool:

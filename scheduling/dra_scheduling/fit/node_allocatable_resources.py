@@ -52,7 +52,7 @@ def total_requests(pod: Pod, requests: Resources, found: Iterable[MachineDevices
     Classes on which the devices take nothing are left out.
     """
     totals: dict[str, Resources | Refusal] = {}
-    for machine, uses, device_of in found:
+    for machine, uses, device_of, _ in found:
         of_claims = uses if isinstance(uses, Refusal) else taken_of_node(pod, uses, device_of)
         if isinstance(of_claims, Refusal):
             totals[machine] = of_claims

@@ -1,6 +1,6 @@
 """An existing node as resource rules see it: one machine, with its free resources and its published devices."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Self
 
 import msgspec
@@ -128,7 +128,15 @@ class NodeHost(ResourceHost):
             for view in pool.slice_views
         ):
             return ()
-        result = self._allocation()
+        return self.all_devices()
+
+    def require_machines(self, classes: Sequence[str]) -> bool:
+        """Return whether the node is among them."""
+        return self.state.place.name in classes
+
+    def all_devices(self) -> Iterable[MachineDevices]:
+        """Return the devices of all claims."""
+        resolved, result = self._resolved, self._allocation()
         found = result.allocations if isinstance(result, Allocated) else ()
         planned = {item.claim.key: allocation for item, allocation in zip(resolved.unallocated, found, strict=False)}
         uses = [
@@ -137,7 +145,7 @@ class NodeHost(ResourceHost):
         ]
         if self.need.special is not None:
             uses.append(ClaimUse("", "", found[-1].devices.results))
-        return (MachineDevices(self.state.place.name, uses, self._pools.device),)
+        return (MachineDevices(self.state.place.name, uses, self._pools.device, self._pools.counters),)
 
     def require_totals(self, totals: Mapping[str, Resources | Refusal]) -> bool:
         """Return whether the node has room for the pod together with its devices."""

@@ -34,6 +34,14 @@ class ExtendedNeed(msgspec.Struct, frozen=True, kw_only=True):
     special: SpecialClaim | None = None
     query: ClaimQuery | None = None
     """The claims of the pod, the special claim last; None where there is nothing to allocate."""
+    allowed: tuple[frozenset[str], ...] = ()
+    """By unallocated claim, the only alternatives that may be chosen; empty for any."""
+
+    def restricted_to(self, allowed: tuple[frozenset[str], ...]) -> "ExtendedNeed":
+        """Return the need with only these alternatives."""
+        claims = self.query.claims if self.query else ()
+        query = ClaimQuery((*map(ParsedClaim.restricted_to, claims, allowed), *claims[len(allowed) :]))
+        return msgspec.structs.replace(self, query=query, allowed=allowed)
 
 
 class Queries:

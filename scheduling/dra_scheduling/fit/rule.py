@@ -8,13 +8,14 @@ apply, or a refusal for all hosts. `score` (PreScore) runs once, too. Then each 
 - A `ResourceRule` asks for room or devices. These run last, and narrow the instance types of a planned host.
 """
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.scoring import StorageFit
+from dra_scheduling.charges.limits import Headroom
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking import OnlyNodes
@@ -64,11 +65,12 @@ class Wanted(Protocol):
 
 
 class RuleView(NamedTuple):
-    """What rules read of the cluster besides the host: where pods are, the storage objects, and pulled images."""
+    """What rules read of the cluster besides the host: where pods are, storage objects, images and queue limits."""
 
     topology: ClusterTopology
     volumes: VolumeBook
     images: NodeImages
+    limits: Callable[[Pod], Refusal | Headroom | None]
 
 
 class Rule(Generic[Prepared]):

@@ -26,6 +26,7 @@ from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedul
 from dra_scheduling.fit.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
 from dra_scheduling.fit.pod_topology_spread import PodTopologySpread
+from dra_scheduling.fit.queue_limits import QueueLimitsRule
 from dra_scheduling.fit.rule import Check, DomainRule, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.fit.taint_toleration import TaintToleration
@@ -63,6 +64,7 @@ RULES: tuple[Rule[Any], ...] = (
     NodeResourcesFit(),
     DevicePluginMigration(),
     DynamicResources(),
+    QueueLimitsRule(),
     NodeAllocatableResources(),
     NodeDeclaredFeatures(),
     ImageLocality(),
@@ -100,7 +102,7 @@ class BareNode(msgspec.Struct):
 def empty_view() -> RuleView:
     """Return the view of a cluster without nodes and pods."""
     changes = ChangeLog()
-    return RuleView(ClusterTopology(changes.journal), VolumeBook(changes), NodeImages(changes))
+    return RuleView(ClusterTopology(changes.journal), VolumeBook(changes), NodeImages(changes), lambda _: None)
 
 
 EMPTY_VIEW = empty_view()

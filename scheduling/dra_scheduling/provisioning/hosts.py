@@ -22,6 +22,7 @@ from dra_scheduling.provisioning.offering_backoff import BackoffIndex, TypeBacko
 from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.plan_topology import PlanTopology
+from dra_scheduling.provisioning.planned_charges import planned_charges
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.state.host_ports import HostPort
 from dra_scheduling.state.node_state import NodeState, migrating_resources
@@ -65,6 +66,10 @@ class Hosts:
             self._remember_nominated(host)
             self.all.append(host)
         self._shares_devices = any(True for _ in cluster.pools.wide())
+        for host in self.all if cluster.queues else ():
+            # Limits need what the devices of nominated pods will count, not an estimate.
+            if not all(cluster.charges.is_exact(pod) for pod in host.pods):
+                self.replay(host)
 
     def watch(self, pods: Sequence[PendingPod]) -> None:
         """Make the terms of pods known before hosts are asked about them. The first term starts all counting."""
@@ -117,6 +122,8 @@ class Hosts:
         former = len(keys)
         self.context.journal.note(lambda: keys.__delitem__(slice(former, None)))
         keys += asked.claim_keys(placement.need)
+        if self._cluster.queues:
+            self._cluster.limits.plan(asked.pod, planned_charges(self._cluster, host, asked, placement, self.context))
 
     def open(self, host: PlannedNode) -> None:
         """Add a host that nobody has asked before."""
@@ -172,6 +179,7 @@ class Hosts:
         if isinstance(need, Refusal):
             return None
         host.add_pod(asked, need, self.context)
+        self._cluster.limits.plan(asked.pod, {})
         return need
 
     def _is_to_come(self, pod: Pod, *, is_replacing: bool) -> bool:

@@ -4,7 +4,7 @@ Besides answering rules, it applies the limits that only future nodes have: avai
 and the ports and devices that DaemonSets will take. An existing node in a plan is a set of one machine.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from operator import or_
 from typing import ClassVar, Self
@@ -16,6 +16,7 @@ from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
 from dra_scheduling.fit.node_resources_fit import insufficient
+from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import refusals
 from dra_scheduling.provisioning.host_refusals import (
     ANY_CHANGE_OR_ROOM,
@@ -142,6 +143,7 @@ class InstanceTypesHost(ResourceHost):
         """Keep the types that have devices for the claims, and require the labels that these devices need."""
         node, asked, context = self._node, self._asked, self._context
         claims = asked.claims(self.need)
+        self._before_search = self.types, self.requirements
         if claims is None:
             return None
         if refusal := self._min_values_refusal():
@@ -152,17 +154,29 @@ class InstanceTypesHost(ResourceHost):
         if isinstance(answer, Allotment):
             return self._accept(answer)
         self.is_undecided = isinstance(answer, UnfinishedSearch)
-        is_for_all = self.types == node.types and self.requirements == node.requirements
+        is_for_all = self.types == node.types and self.requirements == node.requirements and not self.need.allowed
         if not self.is_undecided and is_for_all and asked.content and not has_planned_claim(asked, context):
             node.deny(asked.content, context)
         return _beside_daemons(node, answer.refusal, self.requirements)
 
     def found_devices(self) -> Iterable[MachineDevices]:
+        """Return `all_devices` if devices may take of their nodes' resources."""
+        return () if self._context.of_node is None else self.all_devices()
+
+    def require_machines(self, classes: Sequence[str]) -> bool:
+        """Keep the types of these classes; return whether there are any."""
+        return self._keep(self._table.with_devices_of(classes))
+
+    def search_again(self, need: ExtendedNeed) -> Refusal | None:
+        """Search for another need, also on the types that the last search dropped."""
+        self.types, self.requirements = self._before_search
+        return super().search_again(need)
+
+    def all_devices(self) -> Iterable[MachineDevices]:
         """Return the devices of all claims on each remaining class of machines."""
-        lookup = self._context.of_node
-        if lookup is None or self._allotment is None:
+        if self._allotment is None:
             return ()
-        return lookup.devices(self._asked, self.need, self._node.spec, self.types, self._allotment)
+        return self._context.lookup.devices(self._asked, self.need, self._node.spec, self.types, self._allotment)
 
     def require_totals(self, totals: Mapping[str, Resources | Refusal]) -> bool:
         """Keep the types with room for the pod together with its devices; return whether there are any."""

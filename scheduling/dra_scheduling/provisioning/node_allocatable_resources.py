@@ -7,12 +7,13 @@ from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, DeviceLookup, is_mapped
 from dra_scheduling.fit.host import MachineDevices
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.inventory.machine import Machine
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult
-from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.slices import Device
 from dra_scheduling.provisioning.host_spec import HostSpec
 from dra_scheduling.provisioning.pending_pod import PendingPod
@@ -44,6 +45,10 @@ class OfNode:
         def device_of(wanted: DeviceID) -> Device | None:
             return templates.get(wanted) or self._cluster.pools.device(wanted)
 
+        def counters_of(key: PoolKey) -> Mapping[CounterKey, int]:
+            own = (pool.pool.totals for pool in machine.devices.devices.pools if pool.key == key)
+            return next(own, None) or self._cluster.pools.counters(key)
+
         uses: list[ClaimUse] = []
         for entry, name, key, allocation in _claims_of(asked, need):
             record = self._allocator.records.get(key)
@@ -51,9 +56,9 @@ class OfNode:
             if record is not None and is_mapped(results, device_of):
                 message = f"ResourceClaim {key} will have a part of a node's own resources, which pods cannot share"
                 refusal = Refusal(reason="ClaimNotShareable", message=message, wake=ClusterEvent.CLAIMS)
-                return MachineDevices(machine.name, refusal, device_of)
+                return MachineDevices(machine.name, refusal, device_of, counters_of)
             uses.append(ClaimUse(entry, name, results))
-        return MachineDevices(machine.name, uses, device_of)
+        return MachineDevices(machine.name, uses, device_of, counters_of)
 
     def _results(self, key: ObjectKey, machine: str, answer: Allotment, device_of: DeviceLookup) -> Results:
         """Return what the type gives to the claim, now or earlier in the plan."""

@@ -56,7 +56,13 @@ class PendingPod:
     )
 
     def __init__(
-        self, pod: Pod, pod_class: PodClass, resolved: ResolvedClaims, classes: ClassIndex, features: Features
+        self,
+        pod: Pod,
+        pod_class: PodClass,
+        resolved: ResolvedClaims,
+        classes: ClassIndex,
+        features: Features,
+        account: Hashable = None,
     ) -> None:
         self.pod = pod
         self.pod_class = pod_class
@@ -73,12 +79,12 @@ class PendingPod:
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
         own = tuple(item.claim.key for item in resolved.claims if item.claim.metadata.controller is None)
-        self._group = (pod_class, own)
+        self._group = (pod_class, own, account)
         self.has_storage = pod.has_storage
         self._content: tuple[bytes, ...] | None = None
         self._classes = classes
         self._features = features
-        self._claims: dict[SpecialClaim | None, PodClaims] = {}
+        self._claims: dict[Hashable, PodClaims] = {}
 
     @property
     def group(self) -> Hashable:
@@ -106,7 +112,7 @@ class PendingPod:
 
     def claims(self, need: ExtendedNeed) -> PodClaims | None:
         """Return the pod's claims where its extended resources are served like this, None if there are none."""
-        known = self._claims.get(need.special)
+        known = self._claims.get((need.special, need.allowed))
         if known is not None:
             return known
         claims = [_with_allocation(item) for item in self.resolved.claims]
@@ -119,7 +125,9 @@ class PendingPod:
         if not claims:
             return None
         found = PodClaims(claims, self._classes.classes, self._features, names)
-        self._claims[need.special] = found
+        for item, allowed in zip(self.resolved.unallocated, need.allowed, strict=False):
+            found.restrict(item.claim, allowed)
+        self._claims[need.special, need.allowed] = found
         return found
 
     def claim_keys(self, need: ExtendedNeed) -> tuple[ObjectKey, ...]:
@@ -161,7 +169,9 @@ def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> Pe
     pod_class = class_of(cluster, pod, resolved)
     if isinstance(pod_class, Refusal):
         return pod_class
-    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features)
+    job = cluster.jobs.job_of(pod) if cluster.queues else None
+    account = job and (job.queue, job.is_preemptible)
+    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, account)
 
 
 def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims | Refusal:

@@ -65,6 +65,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     volumes: VolumeBook
     daemons: Daemons
     topology: PlanTopology
+    lookup: OfNode
     of_node: OfNode | None = None
     budget: SearchBudget
     effort: PlanEffort
@@ -72,7 +73,8 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
     @classmethod
     def of(cls, cluster: Cluster, allocator: TemplateAllocator, budget: SearchBudget) -> Self:
         """Return the context of a new plan for the cluster."""
-        of_node = OfNode(cluster, allocator) if cluster.features.has(NODE_ALLOCATABLE) else None
+        lookup = OfNode(cluster, allocator)
+        of_node = lookup if cluster.features.has(NODE_ALLOCATABLE) else None
         return cls(
             journal=cluster.journal,
             allocator=allocator,
@@ -81,6 +83,7 @@ class PlanContext(msgspec.Struct, frozen=True, kw_only=True):
             volumes=cluster.volumes,
             daemons=Daemons(cluster, allocator, budget, of_node),
             topology=PlanTopology(cluster),
+            lookup=lookup,
             of_node=of_node,
             budget=budget,
             effort=PlanEffort(),

@@ -36,6 +36,7 @@ from dra_scheduling.provisioning.pending_changes import PendingChanges
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
 from dra_scheduling.provisioning.plan_rounds import Rounds, Verdict, Verdicts
 from dra_scheduling.provisioning.plan_topology import PoolDomains
+from dra_scheduling.provisioning.planned_charges import within_limits
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.planned_terms import BLOCKS_PLANNED_POD
 from dra_scheduling.provisioning.pod_requirements import Variant
@@ -256,6 +257,10 @@ class Planner:
         return Nomination(pod=asked.pod, node=node) if self._existing.take_on(node, asked) else ()
 
     def _place(self, asked: PendingPod) -> Verdict:
+        limited = within_limits(self._cluster, asked, self._situation.replanning)
+        return (limited,) if isinstance(limited, Refusal) else self._on_any_host(limited)
+
+    def _on_any_host(self, asked: PendingPod) -> Verdict:
         topology = self._topology
         self._hosts.context.effort.of_pod = 0
         if asked.domains or asked.pod.metadata.uid in self._options.existing:

@@ -30,6 +30,13 @@ class DeviceResource(Value, frozen=True):
     device_classes: tuple[str, ...]
     capacity: str = ""
     counter: str = ""
+    resource_names: tuple[str, ...] = ()
+    """The extended resources that count for it, whether a device plugin or DRA serves them."""
+
+    @property
+    def has_fractions(self) -> bool:
+        """Whether a device may count other than 1."""
+        return bool(self.capacity or self.counter)
 
 
 class QueueCharges(Protocol):

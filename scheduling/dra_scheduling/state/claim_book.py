@@ -4,18 +4,20 @@ The ledger follows the API: a device is taken while any claim, unfinished BindRe
 published or not.
 """
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source, held_by, holder_of, special_holder, special_owner
+from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 
+SPECIAL_NAMESPACE = "<special>"
 NO_POD = ""
 """Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
 
@@ -32,6 +34,7 @@ class Intent(NamedTuple):
     allocation: AllocationResult
     claim_uid: str = ""
     is_promised: bool = False
+    special: ExtendedResourceClaimAllocation | None = None
 
 
 class _ClaimState(NamedTuple):
@@ -53,7 +56,7 @@ class _ClaimState(NamedTuple):
 class ClaimBook:
     """Claims by name, the special claims by pod, and allocations that the API server does not show yet."""
 
-    __slots__ = ("_assumed", "_changes", "_claims", "_intents", "_ledger", "_pools", "_special")
+    __slots__ = ("_assumed", "_changes", "_claims", "_intents", "_ledger", "_pools", "_special", "on_change")
 
     def __init__(self, ledger: Ledger, pools: PoolIndex, changes: ChangeLog) -> None:
         self._claims: dict[ObjectKey, ResourceClaim] = {}
@@ -63,10 +66,27 @@ class ClaimBook:
         self._ledger = ledger
         self._pools = pools
         self._changes = changes
+        self.on_change: Callable[[ObjectKey], None] | None = None
+        """Is called with every claim that changes, or whose intents do; for a special claim with its `special_key`."""
 
     def get(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim as the API server has it."""
         return self._claims.get(key)
+
+    def behind(self, key: ObjectKey) -> ResourceClaim | None:
+        """Return an ordinary claim by name, or a pod's special claim by its `special_key`: an allocated one first."""
+        if key.namespace == SPECIAL_NAMESPACE:
+            claims = (self._claims[one] for one in self._special.get(key.name, ()))
+            return min(claims, key=lambda one: (one.status.allocation is None, one.key), default=None)
+        claim = self._claims.get(key)
+        return None if claim is None or special_owner(claim) else claim
+
+    def held_allocation(self, key: ObjectKey) -> AllocationResult | None:
+        """Return the allocation that the ledger holds for the claim `behind` the key: written, intended or promised."""
+        claim, intents = self.behind(key), self._intents.get(key)
+        if claim is not None and claim.status.allocation is not None:
+            return claim.status.allocation
+        return self.intended_allocation(key) or intents[min(intents)].allocation if intents else None
 
     def values(self) -> Iterable[ResourceClaim]:
         """Return all claims."""
@@ -98,6 +118,7 @@ class ClaimBook:
                 freed += self._release(claim_source(before))
         self._claims[claim.key] = claim
         owner = special_owner(claim)
+        self._touch(special_key(owner) if owner else claim.key)
         if owner:
             self._special.setdefault(owner, set()).add(claim.key)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
@@ -143,6 +164,7 @@ class ClaimBook:
             freed += self.hold(_intent_source(pod_uid, intent), held_by(holder, intent.allocation))
             if intent.claim is not None:
                 self._intents.setdefault(intent.claim, {})[pod_uid, intent.entry] = intent
+                self._touch(intent.claim)
         return self._help_since(before, intents, freed)
 
     def withdraw(self, pod_uid: str, intents: Collection[Intent]) -> ClusterEvent:
@@ -154,6 +176,7 @@ class ClaimBook:
             key = intent.claim
             if key is not None and key in self._intents:
                 self._intents[key].pop((pod_uid, intent.entry), None)
+                self._touch(key)
                 if not self._intents[key]:
                     del self._intents[key]
         return self._help_since(before, intents, freed)
@@ -177,6 +200,10 @@ class ClaimBook:
         freed += [share.device for share in before.shares if not ledger.has_share(before.holder, share)]
         self._note(freed, taken)
         return freed
+
+    def _touch(self, key: ObjectKey) -> None:
+        if self.on_change is not None:
+            self.on_change(key)
 
     def _note_assumed(self, key: ObjectKey) -> None:
         before = self._assumed.get(key)
@@ -226,6 +253,7 @@ class ClaimBook:
 
     def _disown(self, claim: ResourceClaim) -> None:
         owner = special_owner(claim)
+        self._touch(special_key(owner) if owner else claim.key)
         if owner in self._special:
             self._special[owner].discard(claim.key)
             if not self._special[owner]:
@@ -243,6 +271,11 @@ class ClaimBook:
                 self._changes.shared_takes += 1
         for node in sorted({node for reach in reaches.values() for node in reach.nodes}):
             self._changes.changed(node)
+
+
+def special_key(pod_uid: str) -> ObjectKey:
+    """Return a key that the pod's special claim has before it has a name."""
+    return ObjectKey(SPECIAL_NAMESPACE, pod_uid)
 
 
 def claim_source(claim: ResourceClaim) -> Source:

@@ -79,6 +79,7 @@ class Commitments:
         "_requests",
         "_topology",
         "_use_volumes",
+        "on_change",
         "pods",
     )
 
@@ -92,6 +93,7 @@ class Commitments:
     ) -> None:
         self._use_volumes = use_volumes
         self.pods: dict[ObjectKey, Pod] = {}
+        self.on_change: Callable[[ObjectKey], None] | None = None
         self._topology = topology
         self._nodes = nodes
         self._claims = claims
@@ -118,6 +120,10 @@ class Commitments:
         if key is not None:
             self._use_volumes(key, None)
             self._topology.place(key, None)
+
+    def commitment_of(self, key: ObjectKey) -> Commitment | None:
+        """Return what the pod takes, if it has a place or a nomination."""
+        return self._commitments.get(key)
 
     def is_committed(self, key: ObjectKey) -> bool:
         """Whether the pod has a place already; a nomination is none."""
@@ -242,6 +248,8 @@ class Commitments:
 
     def _settle(self, key: ObjectKey) -> ClusterEvent:
         change = self._commit(key)
+        if self.on_change is not None:
+            self.on_change(key)
         pod, now = self.pods.get(key), self._commitments.get(key)
         placed = None if pod is None or now is None else PlacedPod(pod, now.node, now.is_nominated)
         opened = self._topology.observe_pod(key, pod, placed)
@@ -372,7 +380,7 @@ def _intents(
         if (key := claim_key(pod, entry.name)) is not None
     ]
     if extended is not None:
-        intents.append(Intent(SPECIAL_ENTRY, None, extended.allocation))
+        intents.append(Intent(SPECIAL_ENTRY, None, extended.allocation, special=extended))
     return tuple(intents)
 
 

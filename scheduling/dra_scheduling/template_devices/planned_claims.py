@@ -61,6 +61,11 @@ class PodClaims:
         self._parsed: dict[ObjectKey, ParsedClaim | Refusal] = {}
         self._questions: dict[tuple[ObjectKey, ...], Question] = {}
 
+    def restrict(self, claim: ResourceClaim, allowed: frozenset[str]) -> None:
+        """Allow only these alternatives of a claim. To be called before the first question."""
+        parsed = self._parse(claim)
+        self._parsed[claim.key] = parsed if isinstance(parsed, Refusal) else parsed.restricted_to(allowed)
+
     def question(self, searched: tuple[ResourceClaim, ...]) -> Question | Refusal:
         """Return what is to be searched for, or what is wrong with the first claim that cannot be served anywhere."""
         keys = tuple(claim.key for claim in searched)

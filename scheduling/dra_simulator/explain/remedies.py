@@ -23,11 +23,16 @@ REMEDIES = {
     "InsufficientStorage": "storage is freed or added there, or the claim is smaller",
     "VolumeLimitExceeded": "enough volumes of the driver are detached from it",
     "CSIDriverMissing": "the CSI driver runs on it",
+    "OverLimit": "the queue's limit is raised, or other pods of the queue end",
+    "NonPreemptibleOverQuota": "the queue's quota is raised, or the pod is preemptible",
     "DiskConflict": "the other pod that uses the disk leaves",
 }
 """For the refusals of one node."""
 POD_REMEDIES = {
     "SchedulingGated": "the scheduling gates are removed",
+    "OverLimit": REMEDIES["OverLimit"],
+    "NonPreemptibleOverQuota": REMEDIES["NonPreemptibleOverQuota"],
+    "ClaimOfAnotherQueue": "the pod is in the claim's queue, or has a claim of its own",
     "InvalidPodRule": "the pod is created again with that field corrected",
     "VolumeClaimNotFound": "the PersistentVolumeClaim is created in the pod's namespace",
     "VolumeClaimUnusable": "the claim or StorageClass that the message names is replaced",

@@ -1,0 +1,108 @@
+"""The charge entries of all pods and claims, and their sums.
+
+Nothing is ever booked here. Commitments and claims report what they touch, and those entries are derived again before
+the next read. A rollback touches the same ones, so it needs no inverse, and a trial that reads no charge derives none.
+"""
+
+from collections.abc import Iterable
+
+from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
+from dra_scheduling.charges.queue_sums import Entry, QueueSums, Stage
+from dra_scheduling.model.ids import ObjectKey, PoolKey
+
+
+class ChargeBook:
+    """The entries under one definition of the device resources."""
+
+    def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
+        self.reader = reader
+        self.sums = QueueSums()
+        self.pods: dict[ObjectKey, PodEntry] = {}
+        self.claims: dict[ObjectKey, ClaimEntry] = {}
+        self.users: dict[ObjectKey, dict[ClaimUser, int]] = {}
+        """By claim. Equal users are a number, so that a claim of thousands of pods is as cheap as any."""
+        self.last = {one.claim: one for one in last}
+        self.touched_pods = set(reader.sources.placements.pods)
+        self.touched_claims = {*self.last, *(one.key for one in reader.sources.claims.values())}
+        self.changes = 0
+        """How often a sum has changed."""
+        self.releases = 0
+        """How often a queue's charge has fallen, or has become preemptible."""
+        self._journal = journal
+        self._by_pool: dict[PoolKey, set[ObjectKey]] = {}
+        self._estimated_pods: set[ObjectKey] = set()
+        self._estimated_claims: set[ObjectKey] = set()
+
+    def touch_pool(self, pool: PoolKey) -> None:
+        """Note that the slices of a pool have changed."""
+        self.touched_claims.update(self._by_pool.get(pool, ()))
+
+    def touch_estimates(self) -> None:
+        """Note that published devices have changed, from which some demands are estimated."""
+        self.reader.estimator.forget()
+        self.touched_pods |= self._estimated_pods
+        self.touched_claims |= self._estimated_claims
+
+    def touch_pending(self) -> None:
+        """Note that a class or template has changed, which any demand may depend on."""
+        for key, pod in self.pods.items():
+            if pod.own.account.stage is Stage.PENDING:
+                self.touched_pods.add(key)
+                self.touched_claims.update(pod.claims)
+
+    def refresh(self) -> None:
+        """Derive the touched entries again."""
+        if self.touched_pods:
+            pods, self.touched_pods = self.touched_pods, set()
+            for key in pods:
+                self._refresh_pod(key)
+        if self.touched_claims:
+            claims, self.touched_claims = self.touched_claims, set()
+            for key in claims:
+                self._refresh_claim(key)
+
+    def _refresh_pod(self, key: ObjectKey) -> None:
+        now = self.reader.of_pod(key)
+        before = exchange(self.pods, key, now)
+        for entry, step in ((now, 1), (before, -1)):
+            for claim, user in entry.claims.items() if entry else ():
+                add_count(self.users.setdefault(claim, {}), user, step)
+                if not self.users[claim]:
+                    del self.users[claim]
+                self.touched_claims.add(claim)
+        self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
+
+    def _refresh_claim(self, key: ObjectKey) -> None:
+        now = self.reader.of_claim(key, self.users.get(key, ()), self.last.get(key))
+        if not self._journal.is_open:
+            exchange(self.last, key, now.last if now else None)
+        before = exchange(self.claims, key, now)
+        for pool in before.pools if before else ():
+            move_member(self._by_pool, key, pool, None)
+        for pool in now.pools if now else ():
+            move_member(self._by_pool, key, None, pool)
+        self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
+
+    def _replace(self, key: ObjectKey, before: Entry | None, now: Entry | None, estimated: set[ObjectKey]) -> None:
+        if before == now:
+            return
+        self.changes += 1
+        estimated.discard(key)
+        if before is not None:
+            self.sums.add(before, -1)
+            self.releases += _is_release(before, now)
+        if now is not None:
+            self.sums.add(now, 1)
+            if now.demand.least != now.demand.most:
+                estimated.add(key)
+
+
+def _is_release(before: Entry, now: Entry | None) -> bool:
+    """Whether the change may leave more to other pods of the queue."""
+    old = before.account
+    if old.stage is Stage.PENDING or not before.demand.expected:
+        return False
+    # A preemptible pod that begins to terminate is still charged in full.
+    return now is None or not old.is_preemptible or now != before._replace(account=old._replace(stage=Stage.LEAVING))

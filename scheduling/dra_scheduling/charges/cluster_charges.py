@@ -1,0 +1,199 @@
+"""The charges of a cluster's queues, as others read them. Without Queues nothing is kept and all figures are empty."""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.charges.capacity import Capacity, has_capacity
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.demand import Estimator, sum_of
+from dra_scheduling.charges.device_measure import DeviceMeasure
+from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Entry, Figure, Stage
+from dra_scheduling.devices.indexed_slice import Reach
+from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.ids import ObjectKey, PoolKey
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
+
+
+class ClusterCharges:
+    """Implements `QueueCharges`. Every figure includes the queue's descendants, and follows an open statement."""
+
+    def __init__(self, sources: ChargeSources, journal: Journal, gpu: DeviceResource) -> None:
+        self.sources, self.gpu = sources, gpu
+        self._journal = journal
+        self._book: ChargeBook | None = None
+        self._capacity: Capacity | None = None
+        self._tree_revision = self._class_revision = self._revision = 0
+        self._is_demand_stale = False
+        self._restored: tuple[LastCharge, ...] = ()
+        sources.jobs.watchers.append(self._touch_pods)
+
+    @property
+    def revision(self) -> int:
+        """A number that changes whenever a figure may have changed."""
+        book = self.book()
+        return self._revision + (book.changes if book else 0)
+
+    def total(self) -> Amounts:
+        """Return the cluster's capacity, less what pods of other schedulers take. It is never negative."""
+        foreign = self.charged(OTHER_SCHEDULERS)
+        whole = self._capacity.total if self._capacity else NO_AMOUNTS
+        return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
+
+    def capacity_of(self, node: str) -> Amounts:
+        """Return what a node has or reaches, taken or not."""
+        return self._capacity.of_node(node) if self.book() and self._capacity else NO_AMOUNTS
+
+    def charged(self, queue: str) -> Amounts:
+        """Return what the queue holds or is promised. What its own leaving pods hand over counts once."""
+        return self._figure(queue, Figure.CHARGED)
+
+    def staying(self, queue: str) -> Amounts:
+        """Return what the queue holds once terminating pods and victims are gone and promises are kept."""
+        return self._figure(queue, Figure.STAYING)
+
+    def leaving(self, queue: str) -> Amounts:
+        """Return what terminating pods and victims hold, and claims whose pods are gone."""
+        return self._figure(queue, Figure.LEAVING)
+
+    def non_preemptible(self, queue: str) -> Amounts:
+        """Return the part of `staying` that may not be evicted."""
+        return self._figure(queue, Figure.NON_PREEMPTIBLE)
+
+    def requested(self, queue: str) -> Amounts:
+        """Return `staying` plus what pending pods are expected to be charged."""
+        return self._figure(queue, Figure.REQUESTED)
+
+    def demand(self, pods: Iterable[Pod]) -> Amounts:
+        """Return what placing these pending pods is expected to add; a claim that they share counts once."""
+        entries = (entry for entry, _ in self._entries_of(pods))
+        return sum_of(one.demand.expected for one in entries if one.account.stage is Stage.PENDING)
+
+    def is_exact(self, pod: Pod) -> bool:
+        """Whether the pod's charge is the same on every host."""
+        return all(entry.demand.least == entry.demand.most for entry, _ in self._entries_of((pod,)))
+
+    def held_by(self, pods: Iterable[Pod]) -> Amounts:
+        """Return what these placed pods and all their claims are charged."""
+        entries = (entry for entry, _ in self._entries_of(pods))
+        return sum_of(one.demand.expected for one in entries if one.account.stage is not Stage.PENDING)
+
+    def freed_by(self, pods: Iterable[Pod]) -> dict[str, Amounts]:
+        """Return, by queue, what evicting these pods takes off `staying`: a claim only with its last staying user."""
+        freed: dict[str, list[Amounts]] = {}
+        for entry, is_kept in self._entries_of(pods):
+            if not is_kept and entry.account.stage <= Stage.PROMISED:
+                freed.setdefault(entry.account.queue, []).append(entry.demand.expected)
+        return {queue: sum_of(parts) for queue, parts in freed.items()}
+
+    @property
+    def state(self) -> tuple[LastCharge, ...]:
+        """What the objects may no longer show."""
+        book = self.book()
+        return tuple(one for _, one in sorted(book.last.items())) if book else ()
+
+    def restore(self, state: tuple[LastCharge, ...]) -> None:
+        """Take over the `state` of earlier charges, before anything is read."""
+        self._restored = state
+        self.book()
+
+    def touch_pod(self, key: ObjectKey) -> None:
+        """Note that a pod, its commitment or its job has changed."""
+        if self._book is not None:
+            self._book.touched_pods.add(key)
+
+    def touch_nodes(self, reach: Reach) -> None:
+        """Note that the devices of these nodes have changed."""
+        if self._capacity is not None:
+            self._capacity.touch(reach)
+
+    def touch_node(self, name: str, now: Node | None) -> None:
+        """Note that a node is about to be like this, or with None to be removed."""
+        if self._book is not None:
+            self.touch_nodes(Reach(frozenset((name,))))
+            state = self.sources.nodes.get(name)
+            if (state is not None and has_capacity(state.node)) != (now is not None and has_capacity(now)):
+                self._touch_pods(self.sources.placements.pods_on(name))
+
+    def observed(self, kind: type, value: object = None) -> ClusterEvent:
+        """Follow an object that was applied, or without a value removed; return whom that could help."""
+        book = self._book
+        if book is None:
+            return ClusterEvent.NOTHING
+        self._is_demand_stale |= kind is ResourceClaimTemplate
+        if isinstance(value, ResourceSlice):
+            book.touch_pool(PoolKey(value.spec.driver, value.spec.pool.name))
+        # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
+        before = book.releases
+        book.refresh()
+        return ClusterEvent.NOTHING if book.releases == before else ClusterEvent.CHARGES
+
+    def book(self) -> ChargeBook | None:
+        """Return the entries as the cluster is now, None if it has no Queues."""
+        if self._tree_revision != self.sources.tree.revision:
+            self._follow_tree()
+        book = self._book
+        if book is None or self._capacity is None:
+            return None
+        if self._class_revision != self.sources.classes.revision:
+            book.reader, self._is_demand_stale = self._new_reader(book.reader.measure), True
+        if self._capacity.refresh():
+            self._revision += 1
+            book.touch_estimates()
+        if self._is_demand_stale:
+            self._is_demand_stale = False
+            book.touch_pending()
+        book.refresh()
+        return book
+
+    def _figure(self, queue: str, figure: Figure) -> Amounts:
+        book = self.book()
+        return NO_AMOUNTS if book is None else book.sums.get(queue, figure)
+
+    def _entries_of(self, pods: Iterable[Pod]) -> Iterator[tuple[Entry, bool]]:
+        """Yield the entries of the pods and their claims, each with whether another staying pod uses it."""
+        book = self.book()
+        if book is None:
+            return
+        staying = Counter[ObjectKey]()
+        for pod in filter(None, (book.pods.get(one.key) for one in pods)):
+            yield pod.own, False
+            for key in pod.claims:
+                staying[key] += pod.own.account.stage <= Stage.PROMISED
+        for key, own in staying.items():
+            if claim := book.claims.get(key):
+                users = book.users[key].items()
+                yield claim.own, own < sum(count for user, count in users if user.account.stage <= Stage.PROMISED)
+
+    def _touch_pods(self, pods: Iterable[Pod]) -> None:
+        for pod in pods:
+            self.touch_pod(pod.key)
+
+    def _touch_claim(self, key: ObjectKey) -> None:
+        if self._book is not None:
+            self._book.touched_claims.add(key)
+
+    def _follow_tree(self) -> None:
+        tree, book = self.sources.tree, self._book
+        self._tree_revision = tree.revision
+        self._revision += 1 + (book.changes if book else 0)
+        self.sources.placements.on_change = self.touch_pod if tree else None
+        self.sources.claims.on_change = self._touch_claim if tree else None
+        if not tree:
+            self._book = self._capacity = None
+            return
+        resources = (self.gpu, *tree.device_resources.values())
+        if book is None or book.reader.measure.resources != resources:
+            last, self._restored = book.last.values() if book else self._restored, ()
+            book = self._book = ChargeBook(self._new_reader(DeviceMeasure(resources)), self._journal, last)
+        book.sums.set_paths(tree.attached)
+
+    def _new_reader(self, measure: DeviceMeasure) -> EntryReader:
+        sources = self.sources
+        self._class_revision = sources.classes.revision
+        self._capacity = Capacity(measure, sources.nodes, sources.pools, sources.classes)
+        return EntryReader(sources, measure, Estimator(measure, sources.classes, self._capacity))

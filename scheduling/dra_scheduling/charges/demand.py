@@ -1,0 +1,135 @@
+"""What requests will be charged, as far as that can be told before a node is chosen."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
+from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.resources import Resources
+from dra_scheduling.charges.capacity import Capacity
+from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, alternatives_of, fraction_of
+from dra_scheduling.devices.bits import members
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.model.claims import (
+    EXACT_COUNT,
+    MAX_DEVICES_PER_CLAIM,
+    DeviceClaim,
+    DeviceRequest,
+    DeviceSubRequest,
+    ExactDeviceRequest,
+    ResourceClaimSpec,
+)
+from dra_scheduling.queues.amounts import INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource
+
+MOST_ESTIMATES = 4096
+
+
+class Demand(NamedTuple):
+    """The charge is between `least` and `most`. `expected` is what a queue counts as requested meanwhile."""
+
+    least: Amounts = NO_AMOUNTS
+    expected: Amounts = NO_AMOUNTS
+    most: Amounts = NO_AMOUNTS
+
+    @classmethod
+    def exactly(cls, amounts: Amounts) -> "Demand":
+        """Return the demand for a known charge."""
+        return cls(amounts, amounts, amounts)
+
+    @classmethod
+    def of_all(cls, parts: Sequence["Demand"]) -> "Demand":
+        """Return the sum."""
+        return parts[0] if len(parts) == 1 else cls(*map(sum_of, zip(*parts, strict=True)))
+
+
+def sum_of(parts: Iterable[Amounts]) -> dict[str, int]:
+    """Return the sum, without zeros."""
+    total: dict[str, int] = {}
+    for part in parts:
+        for name, amount in part.items():
+            add_count(total, name, amount)
+    return total
+
+
+def bounds_of(resource: DeviceResource, count: int) -> tuple[int, int]:
+    """Return the least and the most that so many devices may count; 0 stands for mode All."""
+    least = (count or 1) * (1 if resource.has_fractions else ONE_DEVICE)
+    # A partition may span any number of cards.
+    return least, INFINITE if resource.counter else (count or MAX_DEVICES_PER_CLAIM) * ONE_DEVICE
+
+
+class Estimator:
+    """Demands of pods and claims. Its estimates hold until `forget`, which is due when published devices change."""
+
+    def __init__(self, measure: DeviceMeasure, classes: ClassIndex, capacity: Capacity) -> None:
+        self._measure, self._classes, self._capacity = measure, classes, capacity
+        self._estimates: dict[object, int] = {}
+
+    def forget(self) -> None:
+        """Drop the estimates."""
+        self._estimates.clear()
+
+    def of_requests(self, requests: Resources) -> Demand:
+        """Return the demand of a pod's containers, whether device plugins or DRA will serve them."""
+        parts = [Demand.exactly(self._measure.of_requests((name, requests.get(name)) for name in NODE_RESOURCES))]
+        for name, count in requests.items():
+            if (serving := self._classes.serving(name)) is not None:
+                asked = ExactDeviceRequest(device_class_name=serving.metadata.name, count=count)
+                parts.append(self.of_alternative(asked, name))
+            elif "/" in name:
+                parts.append(Demand.exactly(self._measure.of_requests([(name, count)])))
+        return Demand.of_all(parts)
+
+    def of_claim(self, requests: Iterable[DeviceRequest]) -> Demand:
+        """Return the demand of a claim. Of `firstAvailable` the first alternative is expected."""
+        parts = []
+        for request in requests:
+            ways = [self.of_alternative(one) for _, one in alternatives_of(request)]
+            names = dict.fromkeys(name for way in ways for name in way.most)
+            least = {name: low for name in names if (low := min(way.least.get(name, 0) for way in ways))}
+            most = {name: max(way.most.get(name, 0) for way in ways) for name in names}
+            parts.append(Demand(least, ways[0].expected, most))
+        return Demand.of_all(parts)
+
+    def of_alternative(self, asked: ExactDeviceRequest | DeviceSubRequest, resource_name: str = "") -> Demand:
+        """Return the demand of one way to serve a request, which may stand for an extended resource."""
+        if isinstance(asked, ExactDeviceRequest) and asked.admin_access:
+            return Demand()
+        # A claim above the maximum is never allocated, and must not inflate its queue's request.
+        count = max(asked.wanted, 1) if asked.mode == EXACT_COUNT else 0
+        if count > MAX_DEVICES_PER_CLAIM and not resource_name:
+            return Demand()
+        parts = []
+        for resource in self._measure.counting(asked.device_class_name, resource_name):
+            least, most = bounds_of(resource, count)
+            expected = least if least == most else self._estimate(resource, asked) or (count or 1) * ONE_DEVICE
+            parts.append(Demand({resource.name: least}, {resource.name: expected}, {resource.name: most}))
+        return Demand.of_all(parts)
+
+    def _estimate(self, resource: DeviceResource, asked: ExactDeviceRequest | DeviceSubRequest) -> int:
+        """Return the lowest charge in any published pool, 0 if no device matches."""
+        request = (
+            DeviceRequest("r", asked) if isinstance(asked, ExactDeviceRequest) else DeviceRequest("r", None, (asked,))
+        )
+        spec = ResourceClaimSpec(DeviceClaim((request,)))
+        claim = parse_claim("", spec, self._classes.classes, self._capacity.pools.features)
+        if isinstance(claim, Refusal):
+            return 0
+        alternative = claim.requests[0].alternatives[0]
+        key = resource.name, alternative.wish, alternative.wanted
+        if key not in self._estimates:
+            if len(self._estimates) >= MOST_ESTIMATES:
+                self.forget()
+            self._estimates[key] = min(self._by_pool(resource, alternative), default=0)
+        return self._estimates[key]
+
+    def _by_pool(self, resource: DeviceResource, alternative: Alternative) -> Iterator[int]:
+        for view in self._capacity.views(resource):
+            portions, driver = view.portions(alternative.wish), view.key.driver
+            each = [
+                fraction_of(resource, view.device(number), driver, dict(portions.get(number, ())), view.pool.totals)
+                for number in members(view.verdict(alternative.wish).usable)
+            ]
+            if each:
+                yield sum(each) if alternative.wants_all else alternative.wanted * min(each)

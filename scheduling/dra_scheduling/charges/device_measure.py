@@ -1,0 +1,123 @@
+"""How much allocated devices and resource requests count, in the resources that queues share.
+
+A device counts by the class name in its request, or by the extended resource name that the request stands for. Both
+are immutable, so no later change of a DeviceClass alters a charge, with or without a restart.
+"""
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.ledger import CounterKey
+from dra_scheduling.devices.node_allocatable_resources import DeviceLookup
+from dra_scheduling.devices.partitionable_devices import charge_of
+from dra_scheduling.extended_resources.resource_names import implicit_name
+from dra_scheduling.model.claims import (
+    DeviceRequest,
+    DeviceRequestAllocationResult,
+    DeviceSubRequest,
+    ExactDeviceRequest,
+)
+from dra_scheduling.model.ids import PoolKey
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest
+from dra_scheduling.model.slices import Device
+from dra_scheduling.queues.amounts import GPU, NODE_RESOURCES, DeviceResource, granule
+from kube_cel.quantity import NANO_PER_UNIT
+
+ONE_DEVICE = NANO_PER_UNIT
+DEFAULT_GPU = DeviceResource(GPU, ("gpu.amd.com", "gpu.nvidia.com"), resource_names=("amd.com/gpu", "nvidia.com/gpu"))
+CounterLookup = Callable[[PoolKey], Mapping[CounterKey, int]]
+
+
+class ClaimResults(NamedTuple):
+    """The devices of one claim with its requests. Only a special claim has `mappings`."""
+
+    requests: tuple[DeviceRequest, ...]
+    results: tuple[DeviceRequestAllocationResult, ...]
+    mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
+
+
+class DeviceMeasure:
+    """The device resources of a cluster. One class or resource name may count for several of them."""
+
+    def __init__(self, resources: Iterable[DeviceResource]) -> None:
+        self.resources = tuple(resources)
+        self.has_fractions = any(one.has_fractions for one in self.resources)
+        self._by_name: dict[str, list[DeviceResource]] = {}
+        for resource in self.resources:
+            for name in extended_names_of(resource):
+                self._by_name.setdefault(name, []).append(resource)
+
+    def counting(self, class_name: str = "", resource_name: str = "") -> list[DeviceResource]:
+        """Return the device resources that list the class or the extended resource name."""
+        of_class = self._by_name.get(implicit_name(class_name), [])
+        return of_class + [one for one in self._by_name.get(resource_name, ()) if one not in of_class]
+
+    def of_requests(self, requests: Iterable[tuple[str, int]]) -> dict[str, int]:
+        """Return the amounts for a pod's requests or a node's allocatable, which are given in base units."""
+        amounts: dict[str, int] = {}
+        for name, amount in requests:
+            if name in NODE_RESOURCES:
+                add_count(amounts, name, amount * granule(name))
+            for resource in self._by_name.get(name, ()):
+                add_count(amounts, resource.name, amount * ONE_DEVICE)
+        return amounts
+
+    def of_results(self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup) -> dict[str, int]:
+        """Return the amounts for an allocation. Admin access is free, and a device that is not published counts 1."""
+        classes = {name: one.device_class_name for request in claim.requests for name, one in alternatives_of(request)}
+        names = {one.request_name: one.resource_name for one in claim.mappings}
+        amounts: dict[str, int] = {}
+        for result in claim.results:
+            if result.admin_access:
+                continue
+            for resource in self.counting(classes.get(result.request, ""), names.get(result.request, "")):
+                amount = ONE_DEVICE
+                if resource.has_fractions and (device := device_of(result.device_id)) is not None:
+                    consumed = {
+                        full_name(name, result.driver): one.nano for name, one in result.consumed_capacity.items()
+                    }
+                    amount = fraction_of(
+                        resource, device, result.driver, consumed, counters_of(result.device_id.pool_key)
+                    )
+                add_count(amounts, resource.name, amount)
+        return amounts
+
+
+def extended_names_of(resource: DeviceResource) -> set[str]:
+    """Return the extended resource names that count for it: implicit ones, listed ones, and its own if it is one."""
+    own = (resource.name,) if "/" in resource.name else ()
+    return {*map(implicit_name, resource.device_classes), *resource.resource_names, *own}
+
+
+def alternatives_of(request: DeviceRequest) -> Iterator[tuple[str, ExactDeviceRequest | DeviceSubRequest]]:
+    """Yield the ways to serve a request, under the names that allocation results use."""
+    if request.exactly is not None:
+        yield request.name, request.exactly
+    yield from ((f"{request.name}/{one.name}", one) for one in request.first_available)
+
+
+def drawn_from_cards(resource: DeviceResource, device: Device) -> list[tuple[CounterKey, int]]:
+    """Return what a partition draws of the resource's counter; each counter set stands for one card."""
+    return [one for one in charge_of(device) if one[0][1] == resource.counter] if resource.counter else []
+
+
+def fraction_of(
+    resource: DeviceResource,
+    device: Device,
+    driver: str,
+    consumed: Mapping[str, int],
+    counters: Mapping[CounterKey, int],
+) -> int:
+    """Return what a device counts, or the share of it that has `consumed` these capacities (by full name).
+
+    It is rounded down, so that the parts of a card never add up to more than 1, but it is never 0.
+    """
+    drawn = drawn_from_cards(resource, device)
+    amount = sum(ONE_DEVICE * part // counters[key] for key, part in drawn if counters.get(key, 0) > 0) or ONE_DEVICE
+    wanted = full_name(resource.capacity, driver)
+    for name, capacity in device.capacity.items():
+        if full_name(name, driver) == wanted and wanted in consumed and capacity.value.nano > 0:
+            amount = amount * min(consumed[wanted], capacity.value.nano) // capacity.value.nano
+    return max(amount, 1)

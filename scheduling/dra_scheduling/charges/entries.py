@@ -1,0 +1,221 @@
+"""Derives the charge entry of a pod from its commitment, and that of a claim from the allocation in the ledger."""
+
+from collections.abc import Collection, Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.charges.capacity import has_capacity
+from dra_scheduling.charges.demand import Demand, Estimator
+from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Account, Entry, Stage
+from dra_scheduling.devices import PoolIndex
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
+from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.ids import ObjectKey, PoolKey
+from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
+from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.state.claim_book import ClaimBook, special_key
+from dra_scheduling.state.commitments import Commitment, Commitments
+from dra_scheduling.state.node_state import NodeState
+
+
+class ChargeSources(NamedTuple):
+    """The parts of a cluster that charges are derived from."""
+
+    scheduler_names: frozenset[str]
+    nodes: Mapping[str, NodeState]
+    pools: PoolIndex
+    classes: ClassIndex
+    claims: ClaimBook
+    templates: Mapping[ObjectKey, ResourceClaimTemplate]
+    placements: Commitments
+    jobs: JobIndex
+    tree: QueueTree
+
+
+class ClaimUser(NamedTuple):
+    """What a claim's entry needs to know of a pod. `pod` is set for the special claim alone."""
+
+    account: Account
+    template: str = ""
+    pod: ObjectKey | None = None
+
+
+class PodEntry(NamedTuple):
+    """A pod's own entry and the claims that it uses, those that are not created yet included."""
+
+    own: Entry
+    claims: Mapping[ObjectKey, ClaimUser]
+
+
+class LastCharge(Value, frozen=True):
+    """What an allocated claim was last charged. It holds on when the claim's pods or slices are gone first."""
+
+    claim: ObjectKey
+    uid: str
+    queue: str
+    amounts: dict[str, int]
+
+
+class ClaimEntry(NamedTuple):
+    """A claim's entry, the pools whose slices it depends on, and what is to be remembered of it."""
+
+    own: Entry
+    pools: frozenset[PoolKey] = frozenset()
+    last: LastCharge | None = None
+
+
+class EntryReader(NamedTuple):
+    """Derives entries, and keeps nothing."""
+
+    sources: ChargeSources
+    measure: DeviceMeasure
+    estimator: Estimator
+
+    def of_pod(self, key: ObjectKey) -> PodEntry | None:
+        """Return the entry of a pod, None if it neither holds nor waits for anything."""
+        placements = self.sources.placements
+        pod, commitment = placements.pods.get(key), placements.commitment_of(key)
+        if pod is None or not self._counts(pod, commitment):
+            return None
+        job = self.sources.jobs.job_of(pod)
+        queue = job.queue if pod.spec.scheduler_name in self.sources.scheduler_names else OTHER_SCHEDULERS
+        account = Account(queue, self._stage(pod, commitment), job.is_preemptible)
+        claims = _claims_of(pod, job, account) if pod.spec.resource_claims else {}
+        if commitment is None:
+            return PodEntry(Entry(account, self.estimator.of_requests(pod_requests(pod))), claims)
+        special = _special_of(commitment)
+        from_dra = (
+            commitment.charge.from_dra if special is None else [one.resource_name for one in special.container_mappings]
+        )
+        if from_dra:
+            claims[special_key(pod.metadata.uid)] = ClaimUser(account, pod=key)
+        own = self.measure.of_requests(one for one in commitment.charge.amounts.items() if one[0] not in from_dra)
+        return PodEntry(Entry(account, Demand.exactly(own)), claims)
+
+    def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
+        """Return the entry of a claim, None if no queue has to do with it."""
+        claim = self.sources.claims.behind(key)
+        uid = claim.metadata.uid if claim is not None and claim.status.allocation is not None else None
+        last = last if last is not None and last.uid == uid else None
+        held = self._results(key, claim, users)
+        account = None if held is None else self._holder(claim, users, last)
+        if held is None or account is None:
+            return self._pending(key, claim, users, held)
+        pools = self.sources.pools
+        devices = [one.device_id for one in held.results] if self.measure.has_fractions else []
+        is_known = bool(users) and all(map(pools.device, devices))
+        amounts = self._amounts(held) if is_known or last is None else last.amounts
+        return ClaimEntry(
+            Entry(account, Demand.exactly(amounts)),
+            frozenset(one.pool_key for one in devices),
+            None if uid is None else LastCharge(key, uid, account.queue, dict(amounts)),
+        )
+
+    def _counts(self, pod: Pod, commitment: Commitment | None) -> bool:
+        if pod.spec.scheduler_name in self.sources.scheduler_names:
+            return commitment is not None or not (
+                pod.is_finished or pod.metadata.is_deleting or pod.spec.scheduling_gates
+            )
+        state = None if commitment is None else self.sources.nodes.get(commitment.node)
+        return state is not None and has_capacity(state.node)
+
+    def _stage(self, pod: Pod, commitment: Commitment | None) -> Stage:
+        if commitment is None:
+            return Stage.PENDING
+        if pod.metadata.is_deleting:
+            return Stage.LEAVING
+        return Stage.PROMISED if commitment.is_nominated else Stage.PLACED
+
+    def _amounts(self, held: ClaimResults) -> Amounts:
+        return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters)
+
+    def _results(
+        self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser]
+    ) -> ClaimResults | None:
+        """Return the devices that the ledger has for the claim, whichever source names them."""
+        placements = self.sources.placements
+        mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
+        for owner in filter(None, (user.pod for user in users)):
+            if special := _special_of(placements.commitment_of(owner)):
+                return ClaimResults(
+                    special.device_requests, special.allocation.devices.results, special.container_mappings
+                )
+            if status := placements.pods[owner].status.extended_resource_claim_status:
+                mappings = status.request_mappings
+        allocation = self.sources.claims.held_allocation(key)
+        if allocation is None:
+            return None
+        return ClaimResults(self._requests(key, claim, users), allocation.devices.results, mappings)
+
+    def _requests(
+        self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser]
+    ) -> tuple[DeviceRequest, ...]:
+        if claim is not None:
+            return claim.spec.devices.requests
+        template = self.sources.templates.get(
+            ObjectKey(key.namespace, max((one.template for one in users), default=""))
+        )
+        return () if template is None else template.spec.spec.devices.requests
+
+    def _holder(
+        self, claim: ResourceClaim | None, users: Collection[ClaimUser], last: LastCharge | None
+    ) -> Account | None:
+        """Return who is charged for an allocated claim: its label's queue, else its first consumer's."""
+        accounts = [user.account for user in users if user.account.stage is not Stage.PENDING]
+        if not accounts:
+            queue = labelled_queue(claim) or (last.queue if last else "")
+            is_of_group = claim is not None and any(one.resource != "pods" for one in claim.status.reserved_for)
+            return Account(queue, Stage.PLACED if is_of_group else Stage.LEAVING) if queue else None
+        queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in accounts})
+        staying = [one for one in accounts if one.stage is not Stage.LEAVING]
+        return Account(queue, min(one.stage for one in accounts), all(one.is_preemptible for one in staying))
+
+    def _first_queue(self, claim: ResourceClaim | None, queues: set[str]) -> str:
+        if claim is not None and len(queues) > 1:
+            for consumer in claim.status.reserved_for:
+                entry = self.of_pod(ObjectKey(claim.metadata.namespace, consumer.name))
+                if entry is not None and entry.own.account.queue in queues - {OTHER_SCHEDULERS}:
+                    return entry.own.account.queue
+        return min(queues)
+
+    def _pending(
+        self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser], held: ClaimResults | None
+    ) -> ClaimEntry | None:
+        queues = [user.account.queue for user in users if user.account.stage is Stage.PENDING]
+        if not queues:
+            return None
+        account = Account(labelled_queue(claim) or min(queues), Stage.PENDING)
+        if held is None:
+            return ClaimEntry(Entry(account, self.estimator.of_claim(self._requests(key, claim, users))))
+        pools = frozenset(one.device_id.pool_key for one in held.results)
+        return ClaimEntry(Entry(account, Demand.exactly(self._amounts(held))), pools)
+
+
+def labelled_queue(claim: ResourceClaim | None) -> str:
+    """Return the queue that a claim names, or nothing. A claim made for a pod or a group follows its owner instead."""
+    if claim is None or ((owner := claim.metadata.controller) is not None and owner.kind in {"Pod", "PodGroup"}):
+        return ""
+    return claim.metadata.labels.get(QUEUE_LABEL, "")
+
+
+def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocation | None:
+    return next((one.special for one in commitment.intents if one.special), None) if commitment else None
+
+
+def _claims_of(pod: Pod, job: Job, account: Account) -> dict[ObjectKey, ClaimUser]:
+    names, claims = claim_names(pod), {}
+    for entry in pod.spec.resource_claims:
+        # No real name has a slash. The members of a group agree on this one, so their claim is requested once.
+        unmade = f"{job.key if entry in job.claims else pod.metadata.uid}/{entry.name}"
+        if name := names.get(entry.name, unmade):
+            claims[ObjectKey(pod.metadata.namespace, name)] = ClaimUser(
+                account, entry.resource_claim_template_name or ""
+            )
+    return claims

@@ -1,0 +1,181 @@
+"""Holds a pod against the limits of its queue and all ancestors, and a non-preemptible one against their quotas.
+
+Most pods are settled before any node is asked: their least charge is too much, or their largest one fits. The others
+get a `Headroom`, which the rule QueueLimits holds against the devices that each host finds.
+"""
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from typing import NamedTuple
+
+from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.charges.demand import Demand, sum_of
+from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
+from dra_scheduling.charges.entries import PodEntry, labelled_queue
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Account, Entry, Figure, QueueSums, Stage
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
+
+OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
+FREES_QUOTA = (
+    ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
+)
+
+
+class Ceiling(NamedTuple):
+    """A limit or quota of one queue, and how much of it is `used` without the pod's own requests and new devices."""
+
+    reason: str
+    queue: str
+    resource: str
+    bound: int
+    used: int
+
+    def is_exceeded_by(self, amounts: Amounts) -> bool:
+        """Whether these amounts are too much. Nothing is never too much, even in a queue that is over its limit."""
+        return amounts.get(self.resource, 0) > max(self.bound - self.used, 0)
+
+    def refusal(self, amounts: Amounts, remark: str = "") -> Refusal:
+        """Return the refusal of amounts that exceed it."""
+        name = self.resource
+        total, bound = figure(name, self.used + amounts.get(name, 0)), figure(name, self.bound)
+        noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
+        figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
+        message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
+        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA)
+
+
+class Headroom(NamedTuple):
+    """The ceilings that a pod may or may not exceed, depending on its devices.
+
+    `paid` are the shared claims that have no devices yet, but that the plan has charged already.
+    """
+
+    ceilings: tuple[Ceiling, ...]
+    measure: DeviceMeasure
+    paid: tuple[ObjectKey, ...] = ()
+
+    def refusal(self, amounts: Amounts) -> Refusal | None:
+        """Return the refusal by the first ceiling that these amounts exceed."""
+        return next((one.refusal(amounts) for one in self.ceilings if one.is_exceeded_by(amounts)), None)
+
+
+class QueueLimits:
+    """The limits in a cluster. While a plan is being made, the pods on its hosts count as if they were placed."""
+
+    def __init__(self, charges: ClusterCharges, journal: Journal) -> None:
+        self._charges, self._sources, self._journal = charges, charges.sources, journal
+        self._planned_sums = QueueSums()
+        self._planned: dict[tuple[type, ObjectKey], Entry] = {}
+
+    def verdict(self, pod: Pod) -> Refusal | Headroom | None:
+        """Return why the pod's queue cannot take it, or what its devices must stay within, or None if it surely fits.
+
+        A pod that has a place is asked as if it were to move: it fits unless its queue is above a ceiling already.
+        """
+        book = self._charges.book()
+        entry = None if book is None else book.pods.get(pod.key)
+        if book is None or entry is None or entry.own.account.queue == OTHER_SCHEDULERS:
+            return None
+        if (Pod, pod.key) in self._planned:
+            return None
+        refusal = self._sources.tree.refusal(entry.own.account.queue) or self._foreign_claim(book, entry)
+        return refusal or self._against_ceilings(book, entry)
+
+    def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
+        """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
+        book = self._charges.book()
+        entry = None if book is None else book.pods.get(pod.key)
+        if book is None or entry is None or entry.own.account.stage is not Stage.PENDING or not self._journal.is_open:
+            return
+        if not self._planned:
+            self._planned_sums.set_paths(self._sources.tree.attached)
+        account = entry.own.account._replace(stage=Stage.PLACED)
+        self._set_planned((Pod, pod.key), Entry(account, entry.own.demand))
+        for key, claim in self._claims_of(book, entry):
+            if key in found or claim.account.stage is Stage.PENDING:
+                demand = Demand.exactly(found[key]) if key in found else claim.demand
+                self._set_planned((ResourceClaim, key), Entry(account, demand))
+
+    def _set_planned(self, key: tuple[type, ObjectKey], entry: Entry | None) -> None:
+        before = self._planned.pop(key, None)
+        self._journal.note(partial(self._set_planned, key, before))
+        if before is not None:
+            self._planned_sums.add(before, -1)
+        if entry is not None:
+            self._planned[key] = entry
+            self._planned_sums.add(entry, 1)
+
+    def _claims_of(self, book: ChargeBook, pod: PodEntry) -> Iterator[tuple[ObjectKey, Entry]]:
+        for key in pod.claims:
+            if (claim := book.claims.get(key)) and claim.own.demand.most:
+                yield key, self._planned.get((ResourceClaim, key), claim.own)
+
+    def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
+        own = pod.own.account.queue
+        for key, claim in self._claims_of(book, pod):
+            is_owned = claim.account.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key))
+            if is_owned and claim.account.queue not in {own, OTHER_SCHEDULERS}:
+                message = (
+                    f"ResourceClaim {key} is charged to queue {claim.account.queue}, but the pod is in queue {own}"
+                )
+                return Refusal(
+                    reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=ClusterEvent.CHARGES | ClusterEvent.CLAIMS
+                )
+        return None
+
+    def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:
+        account, claims = pod.own.account, dict(self._claims_of(book, pod))
+        names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
+        undecided = []
+        for ceiling in self._ceilings(book, account, names):
+            if account.stage is not Stage.PENDING:
+                if ceiling.used > ceiling.bound:
+                    return ceiling.refusal({})
+                continue
+            added = {key: one.demand for key, one in claims.items() if _is_added(one.account, ceiling)}
+            demand = Demand.of_all([pod.own.demand, *added.values()])
+            if ceiling.is_exceeded_by(demand.least):
+                return ceiling.refusal(demand.least, "".join(self._alternatives(book, pod, ceiling.resource)))
+            if ceiling.is_exceeded_by(demand.most):
+                given = sum_of(one.most for key, one in added.items() if self._has_devices(key))
+                undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
+        paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
+        return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+
+    def _has_devices(self, key: ObjectKey) -> bool:
+        return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None
+
+    def _ceilings(self, book: ChargeBook, account: Account, resources: list[str]) -> Iterator[Ceiling]:
+        tree = self._sources.tree
+        for queue in tree.path(account.queue):
+            terms = tree.terms(queue)
+            for name in resources:
+                quota, limit, _ = terms.allowance(name)
+                if limit < INFINITE:
+                    yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
+                if quota < INFINITE and not account.is_preemptible:
+                    yield Ceiling(OVER_QUOTA, queue, name, quota, self._used(book, queue, Figure.NON_PREEMPTIBLE, name))
+
+    def _used(self, book: ChargeBook, queue: str, kind: Figure, name: str) -> int:
+        return book.sums.get(queue, kind).get(name, 0) + self._planned_sums.get(queue, kind).get(name, 0)
+
+    def _alternatives(self, book: ChargeBook, pod: PodEntry, resource: str) -> Iterator[str]:
+        """Yield a remark for each prioritized list, with what its alternatives would be charged."""
+        for claim in filter(None, map(self._sources.claims.get, pod.claims)):
+            for request in claim.spec.devices.requests:
+                if request.first_available:
+                    ways = ((name, book.reader.estimator.of_alternative(one)) for name, one in alternatives_of(request))
+                    texts = (f"{name} needs {figure(resource, way.expected.get(resource, 0))}" for name, way in ways)
+                    yield f" ({', '.join(texts)})"
+
+
+def _is_added(claim: Account, ceiling: Ceiling) -> bool:
+    """Whether a new user of the claim adds it to what the ceiling counts."""
+    is_new = claim.stage is Stage.PENDING or claim.queue == OTHER_SCHEDULERS
+    return is_new or (ceiling.reason == OVER_QUOTA and claim.is_preemptible)

@@ -1,0 +1,114 @@
+"""The sums of charge entries by queue, each queue together with its descendants."""
+
+from collections.abc import Mapping
+from enum import IntEnum, auto
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.charges.demand import Demand
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+
+OTHER_SCHEDULERS = "~other schedulers"
+"""Stands in for the queue of their pods. It is no valid name, and sorts after all that are."""
+
+
+class Stage(IntEnum):
+    """Where a pod is in its life. A claim is at the first of these stages that one of its users is at."""
+
+    PLACED = auto()
+    PROMISED = auto()
+    LEAVING = auto()
+    PENDING = auto()
+
+
+class Account(NamedTuple):
+    """Who is charged, and at which stage."""
+
+    queue: str
+    stage: Stage
+    is_preemptible: bool = True
+
+
+class Entry(NamedTuple):
+    """The charge for one pod's own requests, or for one claim. The demand is exact unless it is pending."""
+
+    account: Account
+    demand: Demand
+
+
+class Figure(IntEnum):
+    """The sums that are kept for every queue."""
+
+    CHARGED = auto()
+    STAYING = auto()
+    LEAVING = auto()
+    PROMISED = auto()
+    NON_PREEMPTIBLE = auto()
+    REQUESTED = auto()
+
+
+FIGURES = {
+    Stage.PLACED: (Figure.CHARGED, Figure.STAYING, Figure.REQUESTED),
+    Stage.PROMISED: (Figure.CHARGED, Figure.STAYING, Figure.REQUESTED, Figure.PROMISED),
+    Stage.LEAVING: (Figure.CHARGED, Figure.LEAVING),
+    Stage.PENDING: (Figure.REQUESTED,),
+}
+_Sums = dict[tuple[str, Figure], Amounts]
+
+
+class QueueSums:
+    """Figures by queue. An entry costs O(depth of its queue), and amounts that were returned never change."""
+
+    def __init__(self) -> None:
+        self._paths: Mapping[str, tuple[str, ...]] = {}
+        self._own: _Sums = {}
+        self._of_descendants: _Sums = {}
+
+    def get(self, queue: str, figure: Figure) -> Amounts:
+        """Return a figure of the queue and its descendants."""
+        own, below = self._own.get((queue, figure), NO_AMOUNTS), self._of_descendants.get((queue, figure))
+        return _added(own, below, 1) if own and below else below or own
+
+    def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:
+        """Sum up along another tree, given as the path from each queue to the top."""
+        self._paths, self._of_descendants = paths, {}
+        for (queue, figure), amounts in self._own.items():
+            self._add_above(queue, figure, amounts, 1)
+
+    def add(self, entry: Entry, sign: int) -> None:
+        """Count an entry, or with a sign of -1 no longer."""
+        (queue, stage, is_preemptible), amounts = entry.account, entry.demand.expected
+        overlaps = stage in {Stage.PROMISED, Stage.LEAVING}
+        if overlaps:
+            self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)
+        for figure in FIGURES[stage]:
+            self._add(queue, figure, amounts, sign)
+        if not is_preemptible and stage <= Stage.PROMISED:
+            self._add(queue, Figure.NON_PREEMPTIBLE, amounts, sign)
+        if overlaps:
+            self._add(queue, Figure.CHARGED, self._handed_over(queue), -1)
+
+    def _handed_over(self, queue: str) -> Amounts:
+        """Return what passes from leaving pods to promised ones within the queue, and so is charged only once."""
+        leaving, promised = (self._own.get((queue, one), NO_AMOUNTS) for one in (Figure.LEAVING, Figure.PROMISED))
+        return {name: min(amount, leaving[name]) for name, amount in promised.items() if name in leaving}
+
+    def _add(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:
+        if amounts:
+            _add_to(self._own, (queue, figure), amounts, sign)
+            self._add_above(queue, figure, amounts, sign)
+
+    def _add_above(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:
+        for ancestor in self._paths.get(queue, ())[1:]:
+            _add_to(self._of_descendants, (ancestor, figure), amounts, sign)
+
+
+def _add_to(sums: _Sums, key: tuple[str, Figure], amounts: Amounts, sign: int) -> None:
+    exchange(sums, key, _added(sums.get(key, NO_AMOUNTS), amounts, sign) or None)
+
+
+def _added(left: Amounts, right: Amounts, sign: int) -> Amounts:
+    total = dict(left)
+    for name, amount in right.items():
+        add_count(total, name, sign * amount)
+    return total
