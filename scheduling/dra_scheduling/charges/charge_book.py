@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
-from dra_scheduling.charges.queue_sums import Entry, QueueSums, Stage
+from dra_scheduling.charges.queue_sums import ChargeEntry, QueueSums, Stage
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 
 
@@ -48,7 +48,7 @@ class ChargeBook:
     def touch_pending(self) -> None:
         """Note that a class or template has changed, which any demand may depend on."""
         for key, pod in self.pods.items():
-            if pod.own.account.stage is Stage.PENDING:
+            if pod.own.payer.stage is Stage.PENDING:
                 self.touched_pods.add(key)
                 self.touched_claims.update(pod.claims)
 
@@ -85,7 +85,9 @@ class ChargeBook:
             move_member(self._by_pool, key, None, pool)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
 
-    def _replace(self, key: ObjectKey, before: Entry | None, now: Entry | None, estimated: set[ObjectKey]) -> None:
+    def _replace(
+        self, key: ObjectKey, before: ChargeEntry | None, now: ChargeEntry | None, estimated: set[ObjectKey]
+    ) -> None:
         if before == now:
             return
         self.changes += 1
@@ -99,10 +101,10 @@ class ChargeBook:
                 estimated.add(key)
 
 
-def _is_release(before: Entry, now: Entry | None) -> bool:
+def _is_release(before: ChargeEntry, now: ChargeEntry | None) -> bool:
     """Whether the change may leave more to other pods of the queue."""
-    old = before.account
+    old = before.payer
     if old.stage is Stage.PENDING or not before.demand.expected:
         return False
     # A preemptible pod that begins to terminate is still charged in full.
-    return now is None or not old.is_preemptible or now != before._replace(account=old._replace(stage=Stage.LEAVING))
+    return now is None or not old.is_preemptible or now != before._replace(payer=old._replace(stage=Stage.LEAVING))

@@ -10,7 +10,7 @@ from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Entry, Figure, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey, PoolKey
@@ -71,7 +71,7 @@ class ClusterCharges:
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
         entries = (entry for entry, _ in self._entries_of(pods))
-        return sum_of(one.demand.expected for one in entries if one.account.stage is Stage.PENDING)
+        return sum_of(one.demand.expected for one in entries if one.payer.stage is Stage.PENDING)
 
     def is_exact(self, pod: Pod) -> bool:
         """Whether the pod's charge is the same on every host."""
@@ -80,14 +80,14 @@ class ClusterCharges:
     def held_by(self, pods: Iterable[Pod]) -> Amounts:
         """Return what these placed pods and all their claims are charged."""
         entries = (entry for entry, _ in self._entries_of(pods))
-        return sum_of(one.demand.expected for one in entries if one.account.stage is not Stage.PENDING)
+        return sum_of(one.demand.expected for one in entries if one.payer.stage is not Stage.PENDING)
 
     def freed_by(self, pods: Iterable[Pod]) -> dict[str, Amounts]:
         """Return, by queue, what evicting these pods takes off `staying`: a claim only with its last staying user."""
         freed: dict[str, list[Amounts]] = {}
         for entry, is_kept in self._entries_of(pods):
-            if not is_kept and entry.account.stage <= Stage.PROMISED:
-                freed.setdefault(entry.account.queue, []).append(entry.demand.expected)
+            if not is_kept and entry.payer.stage <= Stage.PROMISED:
+                freed.setdefault(entry.payer.queue, []).append(entry.demand.expected)
         return {queue: sum_of(parts) for queue, parts in freed.items()}
 
     @property
@@ -154,7 +154,7 @@ class ClusterCharges:
         book = self.book()
         return NO_AMOUNTS if book is None else book.sums.get(queue, figure)
 
-    def _entries_of(self, pods: Iterable[Pod]) -> Iterator[tuple[Entry, bool]]:
+    def _entries_of(self, pods: Iterable[Pod]) -> Iterator[tuple[ChargeEntry, bool]]:
         """Yield the entries of the pods and their claims, each with whether another staying pod uses it."""
         book = self.book()
         if book is None:
@@ -163,11 +163,11 @@ class ClusterCharges:
         for pod in filter(None, (book.pods.get(one.key) for one in pods)):
             yield pod.own, False
             for key in pod.claims:
-                staying[key] += pod.own.account.stage <= Stage.PROMISED
+                staying[key] += pod.own.payer.stage <= Stage.PROMISED
         for key, own in staying.items():
             if claim := book.claims.get(key):
                 users = book.users[key].items()
-                yield claim.own, own < sum(count for user, count in users if user.account.stage <= Stage.PROMISED)
+                yield claim.own, own < sum(count for user, count in users if user.payer.stage <= Stage.PROMISED)
 
     def _touch_pods(self, pods: Iterable[Pod]) -> None:
         for pod in pods:

@@ -25,7 +25,7 @@ from dra_scheduling.queues.amounts import INFINITE, NO_AMOUNTS, NODE_RESOURCES, 
 MOST_ESTIMATES = 4096
 
 
-class Demand(NamedTuple):
+class ChargeRange(NamedTuple):
     """The charge is between `least` and `most`. `expected` is what a queue counts as requested meanwhile."""
 
     least: Amounts = NO_AMOUNTS
@@ -33,12 +33,12 @@ class Demand(NamedTuple):
     most: Amounts = NO_AMOUNTS
 
     @classmethod
-    def exactly(cls, amounts: Amounts) -> "Demand":
+    def exactly(cls, amounts: Amounts) -> "ChargeRange":
         """Return the demand for a known charge."""
         return cls(amounts, amounts, amounts)
 
     @classmethod
-    def of_all(cls, parts: Sequence["Demand"]) -> "Demand":
+    def of_all(cls, parts: Sequence["ChargeRange"]) -> "ChargeRange":
         """Return the sum."""
         return parts[0] if len(parts) == 1 else cls(*map(sum_of, zip(*parts, strict=True)))
 
@@ -70,18 +70,18 @@ class Estimator:
         """Drop the estimates."""
         self._estimates.clear()
 
-    def of_requests(self, requests: Resources) -> Demand:
+    def of_requests(self, requests: Resources) -> ChargeRange:
         """Return the demand of a pod's containers, whether device plugins or DRA will serve them."""
-        parts = [Demand.exactly(self._measure.of_requests((name, requests.get(name)) for name in NODE_RESOURCES))]
+        parts = [ChargeRange.exactly(self._measure.of_requests((name, requests.get(name)) for name in NODE_RESOURCES))]
         for name, count in requests.items():
             if (serving := self._classes.serving(name)) is not None:
                 asked = ExactDeviceRequest(device_class_name=serving.metadata.name, count=count)
                 parts.append(self.of_alternative(asked, name))
             elif "/" in name:
-                parts.append(Demand.exactly(self._measure.of_requests([(name, count)])))
-        return Demand.of_all(parts)
+                parts.append(ChargeRange.exactly(self._measure.of_requests([(name, count)])))
+        return ChargeRange.of_all(parts)
 
-    def of_claim(self, requests: Iterable[DeviceRequest]) -> Demand:
+    def of_claim(self, requests: Iterable[DeviceRequest]) -> ChargeRange:
         """Return the demand of a claim. Of `firstAvailable` the first alternative is expected."""
         parts = []
         for request in requests:
@@ -89,23 +89,23 @@ class Estimator:
             names = dict.fromkeys(name for way in ways for name in way.most)
             least = {name: low for name in names if (low := min(way.least.get(name, 0) for way in ways))}
             most = {name: max(way.most.get(name, 0) for way in ways) for name in names}
-            parts.append(Demand(least, ways[0].expected, most))
-        return Demand.of_all(parts)
+            parts.append(ChargeRange(least, ways[0].expected, most))
+        return ChargeRange.of_all(parts)
 
-    def of_alternative(self, asked: ExactDeviceRequest | DeviceSubRequest, resource_name: str = "") -> Demand:
+    def of_alternative(self, asked: ExactDeviceRequest | DeviceSubRequest, resource_name: str = "") -> ChargeRange:
         """Return the demand of one way to serve a request, which may stand for an extended resource."""
         if isinstance(asked, ExactDeviceRequest) and asked.admin_access:
-            return Demand()
+            return ChargeRange()
         # A claim above the maximum is never allocated, and must not inflate its queue's request.
         count = max(asked.wanted, 1) if asked.mode == EXACT_COUNT else 0
         if count > MAX_DEVICES_PER_CLAIM and not resource_name:
-            return Demand()
+            return ChargeRange()
         parts = []
         for resource in self._measure.counting(asked.device_class_name, resource_name):
             least, most = bounds_of(resource, count)
             expected = least if least == most else self._estimate(resource, asked) or (count or 1) * ONE_DEVICE
-            parts.append(Demand({resource.name: least}, {resource.name: expected}, {resource.name: most}))
-        return Demand.of_all(parts)
+            parts.append(ChargeRange({resource.name: least}, {resource.name: expected}, {resource.name: most}))
+        return ChargeRange.of_all(parts)
 
     def _estimate(self, resource: DeviceResource, asked: ExactDeviceRequest | DeviceSubRequest) -> int:
         """Return the lowest charge in any published pool, 0 if no device matches."""

@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.charges.capacity import has_capacity
-from dra_scheduling.charges.demand import Demand, Estimator
+from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Account, Entry, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.jobs.job import Job
@@ -42,7 +42,7 @@ class ChargeSources(NamedTuple):
 class ClaimUser(NamedTuple):
     """What a claim's entry needs to know of a pod. `pod` is set for the special claim alone."""
 
-    account: Account
+    payer: Payer
     template: str = ""
     pod: ObjectKey | None = None
 
@@ -50,7 +50,7 @@ class ClaimUser(NamedTuple):
 class PodEntry(NamedTuple):
     """A pod's own entry and the claims that it uses, those that are not created yet included."""
 
-    own: Entry
+    own: ChargeEntry
     claims: Mapping[ObjectKey, ClaimUser]
 
 
@@ -66,7 +66,7 @@ class LastCharge(Value, frozen=True):
 class ClaimEntry(NamedTuple):
     """A claim's entry, the pools whose slices it depends on, and what is to be remembered of it."""
 
-    own: Entry
+    own: ChargeEntry
     pools: frozenset[PoolKey] = frozenset()
     last: LastCharge | None = None
 
@@ -86,18 +86,18 @@ class EntryReader(NamedTuple):
             return None
         job = self.sources.jobs.job_of(pod)
         queue = job.queue if pod.spec.scheduler_name in self.sources.scheduler_names else OTHER_SCHEDULERS
-        account = Account(queue, self._stage(pod, commitment), job.is_preemptible)
-        claims = _claims_of(pod, job, account) if pod.spec.resource_claims else {}
+        payer = Payer(queue, self._stage(pod, commitment), job.is_preemptible)
+        claims = _claims_of(pod, job, payer) if pod.spec.resource_claims else {}
         if commitment is None:
-            return PodEntry(Entry(account, self.estimator.of_requests(pod_requests(pod))), claims)
+            return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod))), claims)
         special = _special_of(commitment)
         from_dra = (
             commitment.charge.from_dra if special is None else [one.resource_name for one in special.container_mappings]
         )
         if from_dra:
-            claims[special_key(pod.metadata.uid)] = ClaimUser(account, pod=key)
+            claims[special_key(pod.metadata.uid)] = ClaimUser(payer, pod=key)
         own = self.measure.of_requests(one for one in commitment.charge.amounts.items() if one[0] not in from_dra)
-        return PodEntry(Entry(account, Demand.exactly(own)), claims)
+        return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), claims)
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
         """Return the entry of a claim, None if no queue has to do with it."""
@@ -105,17 +105,17 @@ class EntryReader(NamedTuple):
         uid = claim.metadata.uid if claim is not None and claim.status.allocation is not None else None
         last = last if last is not None and last.uid == uid else None
         held = self._results(key, claim, users)
-        account = None if held is None else self._holder(claim, users, last)
-        if held is None or account is None:
+        payer = None if held is None else self._holder(claim, users, last)
+        if held is None or payer is None:
             return self._pending(key, claim, users, held)
         pools = self.sources.pools
         devices = [one.device_id for one in held.results] if self.measure.has_fractions else []
         is_known = bool(users) and all(map(pools.device, devices))
         amounts = self._amounts(held) if is_known or last is None else last.amounts
         return ClaimEntry(
-            Entry(account, Demand.exactly(amounts)),
+            ChargeEntry(payer, ChargeRange.exactly(amounts)),
             frozenset(one.pool_key for one in devices),
-            None if uid is None else LastCharge(key, uid, account.queue, dict(amounts)),
+            None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
         )
 
     def _counts(self, pod: Pod, commitment: Commitment | None) -> bool:
@@ -166,36 +166,36 @@ class EntryReader(NamedTuple):
 
     def _holder(
         self, claim: ResourceClaim | None, users: Collection[ClaimUser], last: LastCharge | None
-    ) -> Account | None:
+    ) -> Payer | None:
         """Return who is charged for an allocated claim: its label's queue, else its first consumer's."""
-        accounts = [user.account for user in users if user.account.stage is not Stage.PENDING]
-        if not accounts:
+        payers = [user.payer for user in users if user.payer.stage is not Stage.PENDING]
+        if not payers:
             queue = labelled_queue(claim) or (last.queue if last else "")
             is_of_group = claim is not None and any(one.resource != "pods" for one in claim.status.reserved_for)
-            return Account(queue, Stage.PLACED if is_of_group else Stage.LEAVING) if queue else None
-        queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in accounts})
-        staying = [one for one in accounts if one.stage is not Stage.LEAVING]
-        return Account(queue, min(one.stage for one in accounts), all(one.is_preemptible for one in staying))
+            return Payer(queue, Stage.PLACED if is_of_group else Stage.LEAVING) if queue else None
+        queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
+        staying = [one for one in payers if one.stage is not Stage.LEAVING]
+        return Payer(queue, min(one.stage for one in payers), all(one.is_preemptible for one in staying))
 
     def _first_queue(self, claim: ResourceClaim | None, queues: set[str]) -> str:
         if claim is not None and len(queues) > 1:
             for consumer in claim.status.reserved_for:
                 entry = self.of_pod(ObjectKey(claim.metadata.namespace, consumer.name))
-                if entry is not None and entry.own.account.queue in queues - {OTHER_SCHEDULERS}:
-                    return entry.own.account.queue
+                if entry is not None and entry.own.payer.queue in queues - {OTHER_SCHEDULERS}:
+                    return entry.own.payer.queue
         return min(queues)
 
     def _pending(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser], held: ClaimResults | None
     ) -> ClaimEntry | None:
-        queues = [user.account.queue for user in users if user.account.stage is Stage.PENDING]
+        queues = [user.payer.queue for user in users if user.payer.stage is Stage.PENDING]
         if not queues:
             return None
-        account = Account(labelled_queue(claim) or min(queues), Stage.PENDING)
+        payer = Payer(labelled_queue(claim) or min(queues), Stage.PENDING)
         if held is None:
-            return ClaimEntry(Entry(account, self.estimator.of_claim(self._requests(key, claim, users))))
+            return ClaimEntry(ChargeEntry(payer, self.estimator.of_claim(self._requests(key, claim, users))))
         pools = frozenset(one.device_id.pool_key for one in held.results)
-        return ClaimEntry(Entry(account, Demand.exactly(self._amounts(held))), pools)
+        return ClaimEntry(ChargeEntry(payer, ChargeRange.exactly(self._amounts(held))), pools)
 
 
 def labelled_queue(claim: ResourceClaim | None) -> str:
@@ -209,13 +209,11 @@ def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocatio
     return next((one.special for one in commitment.intents if one.special), None) if commitment else None
 
 
-def _claims_of(pod: Pod, job: Job, account: Account) -> dict[ObjectKey, ClaimUser]:
+def _claims_of(pod: Pod, job: Job, payer: Payer) -> dict[ObjectKey, ClaimUser]:
     names, claims = claim_names(pod), {}
     for entry in pod.spec.resource_claims:
         # No real name has a slash. The members of a group agree on this one, so their claim is requested once.
         unmade = f"{job.key if entry in job.claims else pod.metadata.uid}/{entry.name}"
         if name := names.get(entry.name, unmade):
-            claims[ObjectKey(pod.metadata.namespace, name)] = ClaimUser(
-                account, entry.resource_claim_template_name or ""
-            )
+            claims[ObjectKey(pod.metadata.namespace, name)] = ClaimUser(payer, entry.resource_claim_template_name or "")
     return claims

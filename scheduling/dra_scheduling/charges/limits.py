@@ -12,10 +12,10 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.charges.demand import Demand, sum_of
+from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
-from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, Account, Entry, Figure, QueueSums, Stage
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -71,7 +71,7 @@ class QueueLimits:
     def __init__(self, charges: ClusterCharges, journal: Journal) -> None:
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._planned_sums = QueueSums()
-        self._planned: dict[tuple[type, ObjectKey], Entry] = {}
+        self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
 
     def verdict(self, pod: Pod) -> Refusal | Headroom | None:
         """Return why the pod's queue cannot take it, or what its devices must stay within, or None if it surely fits.
@@ -80,29 +80,29 @@ class QueueLimits:
         """
         book = self._charges.book()
         entry = None if book is None else book.pods.get(pod.key)
-        if book is None or entry is None or entry.own.account.queue == OTHER_SCHEDULERS:
+        if book is None or entry is None or entry.own.payer.queue == OTHER_SCHEDULERS:
             return None
         if (Pod, pod.key) in self._planned:
             return None
-        refusal = self._sources.tree.refusal(entry.own.account.queue) or self._foreign_claim(book, entry)
+        refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
         return refusal or self._against_ceilings(book, entry)
 
     def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
         """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
         book = self._charges.book()
         entry = None if book is None else book.pods.get(pod.key)
-        if book is None or entry is None or entry.own.account.stage is not Stage.PENDING or not self._journal.is_open:
+        if book is None or entry is None or entry.own.payer.stage is not Stage.PENDING or not self._journal.is_open:
             return
         if not self._planned:
             self._planned_sums.set_paths(self._sources.tree.attached)
-        account = entry.own.account._replace(stage=Stage.PLACED)
-        self._set_planned((Pod, pod.key), Entry(account, entry.own.demand))
+        payer = entry.own.payer._replace(stage=Stage.PLACED)
+        self._set_planned((Pod, pod.key), ChargeEntry(payer, entry.own.demand))
         for key, claim in self._claims_of(book, entry):
-            if key in found or claim.account.stage is Stage.PENDING:
-                demand = Demand.exactly(found[key]) if key in found else claim.demand
-                self._set_planned((ResourceClaim, key), Entry(account, demand))
+            if key in found or claim.payer.stage is Stage.PENDING:
+                demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
+                self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
 
-    def _set_planned(self, key: tuple[type, ObjectKey], entry: Entry | None) -> None:
+    def _set_planned(self, key: tuple[type, ObjectKey], entry: ChargeEntry | None) -> None:
         before = self._planned.pop(key, None)
         self._journal.note(partial(self._set_planned, key, before))
         if before is not None:
@@ -111,35 +111,33 @@ class QueueLimits:
             self._planned[key] = entry
             self._planned_sums.add(entry, 1)
 
-    def _claims_of(self, book: ChargeBook, pod: PodEntry) -> Iterator[tuple[ObjectKey, Entry]]:
+    def _claims_of(self, book: ChargeBook, pod: PodEntry) -> Iterator[tuple[ObjectKey, ChargeEntry]]:
         for key in pod.claims:
             if (claim := book.claims.get(key)) and claim.own.demand.most:
                 yield key, self._planned.get((ResourceClaim, key), claim.own)
 
     def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
-        own = pod.own.account.queue
+        own = pod.own.payer.queue
         for key, claim in self._claims_of(book, pod):
-            is_owned = claim.account.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key))
-            if is_owned and claim.account.queue not in {own, OTHER_SCHEDULERS}:
-                message = (
-                    f"ResourceClaim {key} is charged to queue {claim.account.queue}, but the pod is in queue {own}"
-                )
+            is_owned = claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key))
+            if is_owned and claim.payer.queue not in {own, OTHER_SCHEDULERS}:
+                message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
                 return Refusal(
                     reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=ClusterEvent.CHARGES | ClusterEvent.CLAIMS
                 )
         return None
 
     def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:
-        account, claims = pod.own.account, dict(self._claims_of(book, pod))
+        payer, claims = pod.own.payer, dict(self._claims_of(book, pod))
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = []
-        for ceiling in self._ceilings(book, account, names):
-            if account.stage is not Stage.PENDING:
+        for ceiling in self._ceilings(book, payer, names):
+            if payer.stage is not Stage.PENDING:
                 if ceiling.used > ceiling.bound:
                     return ceiling.refusal({})
                 continue
-            added = {key: one.demand for key, one in claims.items() if _is_added(one.account, ceiling)}
-            demand = Demand.of_all([pod.own.demand, *added.values()])
+            added = {key: one.demand for key, one in claims.items() if _is_added(one.payer, ceiling)}
+            demand = ChargeRange.of_all([pod.own.demand, *added.values()])
             if ceiling.is_exceeded_by(demand.least):
                 return ceiling.refusal(demand.least, "".join(self._alternatives(book, pod, ceiling.resource)))
             if ceiling.is_exceeded_by(demand.most):
@@ -151,15 +149,15 @@ class QueueLimits:
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None
 
-    def _ceilings(self, book: ChargeBook, account: Account, resources: list[str]) -> Iterator[Ceiling]:
+    def _ceilings(self, book: ChargeBook, payer: Payer, resources: list[str]) -> Iterator[Ceiling]:
         tree = self._sources.tree
-        for queue in tree.path(account.queue):
+        for queue in tree.path(payer.queue):
             terms = tree.terms(queue)
             for name in resources:
                 quota, limit, _ = terms.allowance(name)
                 if limit < INFINITE:
                     yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
-                if quota < INFINITE and not account.is_preemptible:
+                if quota < INFINITE and not payer.is_preemptible:
                     yield Ceiling(OVER_QUOTA, queue, name, quota, self._used(book, queue, Figure.NON_PREEMPTIBLE, name))
 
     def _used(self, book: ChargeBook, queue: str, kind: Figure, name: str) -> int:
@@ -175,7 +173,7 @@ class QueueLimits:
                     yield f" ({', '.join(texts)})"
 
 
-def _is_added(claim: Account, ceiling: Ceiling) -> bool:
+def _is_added(claim: Payer, ceiling: Ceiling) -> bool:
     """Whether a new user of the claim adds it to what the ceiling counts."""
     is_new = claim.stage is Stage.PENDING or claim.queue == OTHER_SCHEDULERS
     return is_new or (ceiling.reason == OVER_QUOTA and claim.is_preemptible)

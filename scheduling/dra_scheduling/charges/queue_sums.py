@@ -5,7 +5,7 @@ from enum import IntEnum, auto
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange
-from dra_scheduling.charges.demand import Demand
+from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
 OTHER_SCHEDULERS = "~other schedulers"
@@ -21,7 +21,7 @@ class Stage(IntEnum):
     PENDING = auto()
 
 
-class Account(NamedTuple):
+class Payer(NamedTuple):
     """Who is charged, and at which stage."""
 
     queue: str
@@ -29,11 +29,11 @@ class Account(NamedTuple):
     is_preemptible: bool = True
 
 
-class Entry(NamedTuple):
+class ChargeEntry(NamedTuple):
     """The charge for one pod's own requests, or for one claim. The demand is exact unless it is pending."""
 
-    account: Account
-    demand: Demand
+    payer: Payer
+    demand: ChargeRange
 
 
 class Figure(IntEnum):
@@ -75,9 +75,9 @@ class QueueSums:
         for (queue, figure), amounts in self._own.items():
             self._add_above(queue, figure, amounts, 1)
 
-    def add(self, entry: Entry, sign: int) -> None:
+    def add(self, entry: ChargeEntry, sign: int) -> None:
         """Count an entry, or with a sign of -1 no longer."""
-        (queue, stage, is_preemptible), amounts = entry.account, entry.demand.expected
+        (queue, stage, is_preemptible), amounts = entry.payer, entry.demand.expected
         overlaps = stage in {Stage.PROMISED, Stage.LEAVING}
         if overlaps:
             self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)

@@ -85,6 +85,7 @@ class QueueLimitsRule(ResourceRule[LimitedClaims]):
     """Keeps pods off hosts whose devices would take their queue over a limit, unless a later alternative does not."""
 
     name: ClassVar[str] = "QueueLimits"
+    part_of: ClassVar[str] = "DynamicResources"
     is_prerequisite: ClassVar[bool] = True
 
     def signature(self, pod: Pod, view: RuleView) -> object:

@@ -62,7 +62,7 @@ class PendingPod:
         resolved: ResolvedClaims,
         classes: ClassIndex,
         features: Features,
-        account: Hashable = None,
+        payer: Hashable = None,
     ) -> None:
         self.pod = pod
         self.pod_class = pod_class
@@ -79,7 +79,7 @@ class PendingPod:
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
         own = tuple(item.claim.key for item in resolved.claims if item.claim.metadata.controller is None)
-        self._group = (pod_class, own, account)
+        self._group = (pod_class, own, payer)
         self.has_storage = pod.has_storage
         self._content: tuple[bytes, ...] | None = None
         self._classes = classes
@@ -170,8 +170,8 @@ def _asked(cluster: Cluster, pod: Pod, resolved: ResolvedClaims | Refusal) -> Pe
     if isinstance(pod_class, Refusal):
         return pod_class
     job = cluster.jobs.job_of(pod) if cluster.queues else None
-    account = job and (job.queue, job.is_preemptible)
-    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, account)
+    payer = job and (job.queue, job.is_preemptible)
+    return PendingPod(pod, pod_class, resolved, cluster.classes, cluster.features, payer)
 
 
 def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims | Refusal:

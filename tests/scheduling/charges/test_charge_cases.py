@@ -1,0 +1,47 @@
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_builders.shorthand import Json
+from dra_builders.worlds import TYPE_LABEL
+from dra_cases.charged_worlds import cluster_of, gpus
+from dra_cases.recount import assert_charges
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.provisioning import provision
+from dra_scheduling.state.assignments import Assignment
+
+CASES = {case["name"]: case for case in yaml.safe_load(Path(__file__).with_name("cases.yaml").read_text())}
+PLANS = {name: case for name, case in CASES.items() if "launched" in case}
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_case_is_charged_as_it_says(case: Json) -> None:
+    cluster = cluster_of(case)
+    for queue, amount in case.get("requested", {}).items():
+        assert gpus(cluster.charges.requested(queue)) == amount
+
+    outcomes = {one.pod.metadata.name: one for one in schedule(cluster, cluster.pending()).outcomes}
+
+    for name, end in case.get("ends", {}).items():
+        outcome = outcomes[name]
+        assert outcome.node == end if isinstance(outcome, Assignment) else " " in end and end in outcome.message
+    for queue, amount in case.get("charged", {}).items():
+        assert gpus(cluster.charges.charged(queue)) == amount
+    assert "total" not in case or gpus(cluster.charges.total()) == case["total"]
+    assert_charges(cluster)
+
+
+@pytest.mark.parametrize("case", PLANS.values(), ids=PLANS)
+def test_plans_stay_within_the_limit_however_often_they_are_made(case: Json) -> None:
+    cluster = cluster_of(case)
+
+    first, second = (provision(cluster, cluster.pending()) for _ in range(2))
+
+    types = [one.values for claim in first.created for one in claim.spec.requirements if one.key == TYPE_LABEL]
+    assert [" ".join(sorted(names)) for names in types] == case["launched"]
+    assert not second.created
+    for result in (first, second):
+        refused = {one.pod.metadata.name: one.message for one in result.refused}
+        assert refused.keys() == case.get("unplanned", {}).keys()
+        assert all(case["unplanned"][name] in message for name, message in refused.items())
