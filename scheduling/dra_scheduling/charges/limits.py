@@ -139,12 +139,19 @@ class QueueLimits:
             added = {key: one.demand for key, one in claims.items() if _is_added(one.payer, ceiling)}
             demand = ChargeRange.of_all([pod.own.demand, *added.values()])
             if ceiling.is_exceeded_by(demand.least):
-                return ceiling.refusal(demand.least, "".join(self._alternatives(book, pod, ceiling.resource)))
+                return self._refusal(book, pod, ceiling, demand.least)
             if ceiling.is_exceeded_by(demand.most):
                 given = sum_of(one.most for key, one in added.items() if self._has_devices(key))
                 undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
         paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
         return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+
+    def _refusal(self, book: ChargeBook, pod: PodEntry, ceiling: Ceiling, least: Amounts) -> Refusal:
+        refusal = ceiling.refusal(least, "".join(self._alternatives(book, pod, ceiling.resource)))
+        if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
+            return refusal
+        message = f"{refusal.message}, counting the pods that wait for new nodes"
+        return Refusal(reason=refusal.reason, message=message, wake=refusal.wake | ClusterEvent.SUPPLY)
 
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None

@@ -1,8 +1,6 @@
 """Queue limits in a plan: what planned devices will be charged, and what that leaves to the next pod."""
 
-from msgspec.structs import replace
-
-from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.charges.device_measure import ClaimResults
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
@@ -15,11 +13,7 @@ def within_limits(cluster: Cluster, asked: PendingPod, replanning: Replanning) -
     """Return the pod with the headroom that the plan has left to it so far, or why its queue cannot take it."""
     if cluster.limits.verdict(asked.pod) is None:
         return asked
-    found = ask(cluster, cluster.pod(asked.pod.key) or asked.pod, replanning)
-    if isinstance(found, Refusal):
-        message = f"{found.message}, counting the pods that wait for new nodes"
-        return replace(found, message=message, wake=found.wake | ClusterEvent.SUPPLY)
-    return found
+    return ask(cluster, cluster.pod(asked.pod.key) or asked.pod, replanning)
 
 
 def planned_charges(

@@ -60,7 +60,7 @@
   slices: [{node: n, devices: [{name: d0, is: {k: 0}}, {name: d1, is: {k: 1}}, {name: d2, is: {k: 1}}, {name: d3, is: {k: 1}}]}]
   pods:
     a: {wants: {requests: [{name: r, first: *two_or_one}, {name: s, first: *two_or_one}], match: [[a/k, [r, s/one]]]}}
-    b: {queue: other, wants: [{name: r, where: "device.attributes['a'].k == 0"}]}
+    b: {queue: other, wants: [{name: r, where: ["device.attributes['a'].k == 0"]}]}
   charged: {q: 3, other: 1}
 - name: an alternative of another class is free
   terms: {limit: 0}
@@ -197,7 +197,7 @@
   slices: []
   types: {two: {devices: {a: 2}, price: 2}, one: {devices: {a: 1}}}
   pods: {a: {wants: [{name: r, first: *two_or_one}], count: 3}}
-  launched: [two, one two]
+  launched: [two, one]
   unplanned: {a-02: gpu limit}
 - name: a plan counts a shared claim once
   terms: {limit: 2}
