@@ -42,7 +42,7 @@ def allocate(
     board = SearchSpace(pools.on_node(node), ledger)
     found = choose(query, board, budget, reporter)
     if isinstance(found, Chosen):
-        return _written(query, found, found.picks, board, node.name)
+        return written(query, found, found.picks, board, node.name)
     return _of_node(query, found, node, pools)
 
 
@@ -107,7 +107,7 @@ def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger)
         picks = tuple(unpacked(mask, kept) for mask in picks)
     if ledger.cooldown:
         picks = avoid_cooldown(query, found.choice, picks, board, ledger.cooldown)
-    return _written(query, found, picks, board, node.name)
+    return written(query, found, picks, board, node.name)
 
 
 def _of_node(query: ClaimQuery, answer: Given, node: NodePlace, pools: PoolIndex) -> Given:
@@ -139,7 +139,7 @@ def _without_steps(answer: Answer) -> Answer:
             return Exhausted(refusal=answer.refusal, steps=0)
 
 
-def _written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: SearchSpace, node: str) -> Allocated:
+def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: SearchSpace, node: str) -> Allocated:
     """Return what is to be written down where these devices of the board were picked."""
     return Allocated(
         allocations=_allocations(query, found.choice, picks, board, node),

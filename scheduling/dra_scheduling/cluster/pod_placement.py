@@ -89,9 +89,8 @@ def _place(
         best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
     best = best or ranking.best(cluster.changes, evaluator.evaluate)
     if hints.within is not None and best is not None and best not in hints.within:
-        best = next(
-            (node for node in ranking.in_order(cluster.changes, evaluator.evaluate) if node in hints.within), None
-        )
+        inside = pod_class.ranking_within(cluster.topology.nodes.known(hints.within))
+        best = inside.best(cluster.changes, evaluator.evaluate)
     if best is None:
         is_late = budget.is_late()
         return _nowhere(
@@ -101,8 +100,14 @@ def _place(
     if not isinstance(placement, NodePlacement):
         msg = f"node {best} was found to fit {pod.key} and then refused it"
         raise TypeError(msg)
-    assignment = _with_node_resources(cluster, _assignment(pod, best, resolved, placement))
-    return _with_volumes(cluster, assignment), evaluator.steps
+    return assignment_of(cluster, pod, best, resolved, placement), evaluator.steps
+
+
+def assignment_of(
+    cluster: Cluster, pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement
+) -> Assignment:
+    """Return the assignment of a pod to a node that takes it, with devices and volumes."""
+    return _with_volumes(cluster, _with_node_resources(cluster, _assignment(pod, node, resolved, placement)))
 
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:

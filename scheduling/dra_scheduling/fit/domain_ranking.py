@@ -20,7 +20,7 @@ from dra_scheduling.topology.node_sets import NodeMask, NodeSets
 class DomainRanking:
     """Has the methods of `Ranking`, and no state of its own."""
 
-    __slots__ = ("_domains", "_local", "_nodes", "_ordered", "_profile", "_scores")
+    __slots__ = ("_domains", "_local", "_nodes", "_ordered", "_profile", "_scores", "_within")
 
     def __init__(
         self,
@@ -29,9 +29,11 @@ class DomainRanking:
         profile: Profile,
         domains: Sequence[Domains],
         scores: Collection[DomainScore],
+        within: NodeMask | None = None,
     ) -> None:
         self._local, self._ordered, self._nodes = ordered.ranking, ordered, nodes
         self._profile, self._domains, self._scores = profile, domains, scores
+        self._within = within
 
     def __len__(self) -> int:
         return len(self._local)
@@ -90,6 +92,8 @@ class DomainRanking:
                     yield refusal, nodes.bit_count()
 
     def _open_among(self, nodes: NodeMask) -> NodeMask:
+        if self._within is not None:
+            nodes &= self._within
         for domains in self._domains:
             nodes = domains.open_among(nodes)
         return nodes

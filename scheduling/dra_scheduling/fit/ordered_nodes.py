@@ -5,8 +5,8 @@ the set.
 """
 
 from bisect import bisect_left, insort
-from collections.abc import Mapping
-from typing import NamedTuple
+from collections.abc import Collection, Hashable, Mapping
+from typing import NamedTuple, Protocol
 
 from dra_scheduling.fit.ranking import Ranking
 from dra_scheduling.fit.score_profiles import Score, ScoreOrder
@@ -26,10 +26,20 @@ class RankedNode(NamedTuple):
     bit: NodeMask
 
 
+class RankingFollower(Protocol):
+    """Keeps figures by node that are valid as long as the node's verdict is."""
+
+    def __len__(self) -> int:
+        """The number of kept figures."""
+
+    def forget(self, nodes: Collection[str]) -> None:
+        """Forget the figures of nodes that have changed."""
+
+
 class OrderedNodes:
     """An index of one `Ranking`. It costs nothing before the first `update`."""
 
-    __slots__ = ("_bits", "_blocks", "_by_name", "_masks", "_order", "groups", "nodes", "ranking")
+    __slots__ = ("_bits", "_blocks", "_by_name", "_masks", "_order", "followers", "groups", "nodes", "ranking")
 
     def __init__(self, ranking: Ranking, order: ScoreOrder, bits: Mapping[str, NodeMask]) -> None:
         """`order` is told of no node, so that its keys never change."""
@@ -37,12 +47,13 @@ class OrderedNodes:
         self.nodes: NodeMask = 0
         self.groups: dict[Score, NodeMask] = {}
         """Nodes by their terms that get normalized. Within a group, the order holds whichever nodes are feasible."""
+        self.followers: dict[Hashable, RankingFollower] = {}
         self._by_name: dict[str, RankedNode] = {}
         self._blocks: list[list[RankedNode]] = []
         self._masks: list[NodeMask] = []
 
     def __len__(self) -> int:
-        return len(self._by_name)
+        return len(self._by_name) + sum(map(len, self.followers.values()))
 
     def update(self) -> None:
         """Take over what has changed in the ranking."""
@@ -50,6 +61,8 @@ class OrderedNodes:
         if changed is Everything.EVERYTHING:
             self._rebuild()
             return
+        for follower in self.followers.values():
+            follower.forget(changed)
         # Removals come first: a new node may have the bit of a removed one.
         for name in changed:
             if name in self._by_name:
@@ -68,7 +81,7 @@ class OrderedNodes:
         raise KeyError("none of these nodes fits")
 
     def _rebuild(self) -> None:
-        self.nodes, self.groups, self._by_name = 0, {}, {}
+        self.nodes, self.groups, self._by_name, self.followers = 0, {}, {}, {}
         ranked = sorted(self._register(name, score) for name, score in self.ranking.fits.items())
         self._blocks = [ranked[start : start + BLOCK] for start in range(0, len(ranked), BLOCK)]
         self._masks = list(map(_mask_of, self._blocks))

@@ -51,6 +51,7 @@ from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepar
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
 from dra_scheduling.topology.domains import DomainScore
+from dra_scheduling.topology.node_sets import NodeMask
 
 KEPT_CLASSES = 64
 """So many are kept in any case."""
@@ -159,6 +160,12 @@ class PodClass:
         if domains or scores:
             found.ranking = DomainRanking(local.ordered, view.topology.nodes, local.profile, domains, scores)
         return found
+
+    def ranking_within(self, nodes: NodeMask) -> DomainRanking:
+        """Return the ranking of some nodes only. It shares the verdicts of `ranking`."""
+        domains = [one for check in self.checks for one in check.domains] if self.local else []
+        scores = self.domain_scores.values()
+        return DomainRanking(self.ordered, self.view.topology.nodes, self.profile, domains, scores, nodes)
 
     def apart(self, pod: Pod) -> "PodClass":
         """Return the same class without the answers that are kept for it, prepared anew for one of its pods."""

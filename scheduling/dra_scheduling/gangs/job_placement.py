@@ -6,11 +6,19 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import HintsOf, decide_pod, no_hints
+from dra_scheduling.cluster.pod_placement import HintsOf, decide_pod, no_hints, waiting
 from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
+from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.gangs.shortfall import NextStep, Shortfall
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.topology.node_sets import NodeMask
+
+MAY_HELP = ~(ClusterEvent.MEMBERS | ClusterEvent.SUPPLY)
 
 
 class JobPlacement(msgspec.Struct, frozen=True, kw_only=True):
@@ -34,22 +42,93 @@ def place_job(
     within: Collection[str] | None = None,
     hints: HintsOf = no_hints,
 ) -> JobPlacement:
-    """Assume the smallest next step of a job in the statement, on any nodes or on those `within`.
+    """Assume the `NextStep` of a job in the statement, on any nodes or on those `within`.
 
-    `pods` are pending members of one job. The step is what the job lacks to its minimum, and above the minimum one
-    pod. After a refusal the statement is as it was.
+    `pods` are pending members of one job. What was promised to them is free for this, and is tried first. After a
+    refusal the statement is as it was.
     """
-    job, start = cluster.jobs.job_of(pods[0]), trial.checkpoint()
-    placed: list[Assignment] = []
-    steps = 0
-    for pod in pods:
-        outcome, spent = decide_pod(cluster, pod, budget.after(steps), replace(hints(pod), within=within))
-        steps += spent
-        if not isinstance(outcome, Assignment):
-            trial.rollback(start)
-            return JobPlacement(refusals=tuple(replace(outcome, pod=one) for one in pods), steps=steps)
-        trial.assume(outcome)
-        placed.append(outcome)
-        if job.root.is_satisfied(cluster.jobs.counts(job)):
+    job, start = cluster.jobs.group_of(pods[0]), trial.checkpoint()
+    step = NextStep(cluster, job, pods) if job is not None and job.is_gang and job.fault is None else None
+    own = {pod.key: hints(pod) for pod in (step.pods if step else pods[:1])}
+    promised = [
+        (pod, plan) for pod in pods if pod.key in own and (plan := cluster.placements.promise_of(pod.metadata.uid))
+    ]
+    for pod, promise in promised:
+        own[pod.key] = replace(own[pod.key], nominated=(promise.assignment.node,), only=None)
+        cluster.placements.set_plan(pod, None)
+    if step is None:
+        outcome, steps = decide_pod(cluster, pods[0], budget, replace(own[pods[0].key], within=within))
+        if isinstance(outcome, Assignment):
+            trial.assume(outcome)
+            return JobPlacement(assignments=(outcome,), steps=steps)
+        found = JobPlacement(refusals=(outcome,), steps=steps)
+    elif isinstance(root := step.shortfall(own), Refusal):
+        found = JobPlacement(refusals=tuple(waiting(pod, step.unready.get(pod.key, root)) for pod in step.pods))
+    else:
+        sets = cluster.topology.nodes
+        found = _search(cluster, trial, step, root, budget, sets.everything if within is None else sets.known(within))
+    if found.refusals:
+        trial.rollback(start)
+    return found
+
+
+def _search(
+    cluster: Cluster, trial: Statement, step: NextStep, root: Shortfall, budget: SearchBudget, nodes: NodeMask
+) -> JobPlacement:
+    start, steps = trial.checkpoint(), 0
+    # Placing each member once is free, so that no gang is too large for the budget.
+    free = len(step.pods) * (PLACEMENT_STEPS + 4 * GOAL_STEPS)
+    has_preferences = any(group.levels and group.levels.preferred for group in root.walk())
+    for mode, share in ((SearchPass.QUICK, budget.steps // 2), (SearchPass.COMPLETE, budget.steps + free)):
+        gang = PartialGang(cluster, trial, step, root, replace(budget, steps=share + free - steps))
+        search = GangSearch(gang, mode)
+        is_found = search.run(nodes)
+        steps += gang.effort.steps
+        if is_found:
+            return JobPlacement(assignments=tuple(gang.placed.values()), steps=steps)
+        trial.rollback(start)
+        # A refusal must not be about a level that is only preferred.
+        if not search.is_cut and not has_preferences:
             break
-    return JobPlacement(assignments=tuple(placed), steps=steps)
+    refusal: Unschedulable | OutOfBudget = _refusal(gang)
+    if not gang.refused and (search.is_cut or _is_undecided(gang, nodes)):
+        ended = "ran out of time" if budget.is_late() else f"found no placement in {budget.steps} steps"
+        message = f"the search for {step.job.key} {ended}; {_obstacle(gang)}"
+        reasons = (replace(refusal.reasons[0], message=message),)
+        refusal = OutOfBudget(pod=refusal.pod, message=message, reasons=reasons, wake=refusal.wake, steps=steps)
+    refusals = (
+        waiting(pod, step.unready[pod.key]) if pod.key in step.unready else replace(refusal, pod=pod)
+        for pod in step.pods
+    )
+    return JobPlacement(refusals=tuple(sorted(refusals, key=lambda one: isinstance(one, Waiting))), steps=steps)
+
+
+def _is_undecided(gang: PartialGang, nodes: NodeMask) -> bool:
+    classes = (kind.pod_class for kind in gang.step.kinds if isinstance(kind.pod_class, PodClass))
+    undecided = (node for one in classes for node in one.ordered.ranking.undecided())
+    return gang.effort.is_undecided or bool(gang.cluster.topology.nodes.known(undecided) & nodes)
+
+
+def _refusal(gang: PartialGang) -> Unschedulable:
+    job, first = gang.step.job, gang.step.pods[0]
+    if gang.refused is not None:
+        pod, refusal = gang.refused
+        reason = replace(fold([refusal])[0], nodes=0)
+        message = f"{job.key} cannot place pod {pod.metadata.name}: {reason.message}"
+        wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
+        return Unschedulable(pod=first, message=message, reasons=(replace(reason, message=message),), wake=wake)
+    message, folded = f"{job.key} does not fit: {_obstacle(gang)}", tuple[FoldedReason, ...]()
+    for kind in gang.step.kinds:
+        # If one kind fits nowhere, the nodes say why.
+        if gang.root.demand.get(kind) and not gang.placed and (view := gang.view(kind)) and (summary := view.summary()):
+            folded = summary.folded
+            message = f"{job.key} does not fit: pod {view.pod.metadata.name}: {one_line(folded, summary.nodes)}"
+            break
+    reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
+    return Unschedulable(pod=first, message=message, reasons=(reason, *folded), wake=MAY_HELP)
+
+
+def _obstacle(gang: PartialGang) -> str:
+    return (
+        f"with {gang.obstacle_depth} of its pods placed, {gang.obstacle}" if gang.obstacle_depth > 0 else gang.obstacle
+    )

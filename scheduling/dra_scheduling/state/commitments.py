@@ -130,6 +130,10 @@ class Commitments:
         commitment = self._commitments.get(key)
         return commitment is not None and not commitment.is_nominated
 
+    def node_of(self, key: ObjectKey) -> str:
+        """Return the node of a pod that takes room."""
+        return self._commitments[key].node
+
     def is_terminating(self, pod_uid: str) -> bool:
         """Whether the pod takes room and is being deleted."""
         key = self._key_of.get(pod_uid)

@@ -1,7 +1,7 @@
 """Sets of nodes as bit masks, so that a verdict on a domain applies to all of its nodes in one operation."""
 
 from collections import OrderedDict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
@@ -40,6 +40,9 @@ class Partition(msgspec.Struct, frozen=True, cache_hash=True, gc=False):
         return node.name if self.key is None else labels.get(self.key, self.unlabelled)
 
 
+ALL_IN_ONE = Partition("", unlabelled="")
+
+
 class DomainTable:
     """The domains of a partition. A planned node makes a domain, but has no bit in the masks."""
 
@@ -70,19 +73,21 @@ class DomainTable:
 class NodeSets:
     """The nodes that rules count, their bits, and the tables of the partitions that were used last."""
 
-    __slots__ = ("_free_bits", "_tables", "bits", "by_name", "revision")
+    __slots__ = ("_free_bits", "_names", "_tables", "bits", "by_name", "revision")
 
     def __init__(self) -> None:
         self.by_name: dict[str, Node] = {}
         self.bits: dict[str, NodeMask] = {}
         """The bit of each node of the cluster, also while a trial hides the node."""
         self.revision = 0
+        self._names: dict[int, str] = {}
         self._free_bits: list[NodeMask] = []
         self._tables: OrderedDict[Partition, DomainTable] = OrderedDict()
 
     def assign_bit(self, name: str) -> None:
         """Give a bit to a node that has none and is not counted."""
         self.bits[name] = self._free_bits.pop() if self._free_bits else 1 << len(self.bits)
+        self._names[self.bits[name].bit_length()] = name
 
     def release_bit(self, name: str) -> None:
         """Take back the bit of a node that is no longer counted."""
@@ -110,6 +115,22 @@ class NodeSets:
         if len(self._tables) > KEPT_TABLES:
             self._tables.popitem(last=False)
         return table
+
+    @property
+    def everything(self) -> NodeMask:
+        """The set of all nodes."""
+        return self.table(ALL_IN_ONE).nodes
+
+    def names_in(self, nodes: NodeMask) -> Iterator[str]:
+        """Yield the names of the nodes of a set, in no fixed order."""
+        while nodes:
+            length = nodes.bit_length()
+            yield self._names[length]
+            nodes ^= 1 << length - 1
+
+    def known(self, names: Iterable[str]) -> NodeMask:
+        """Return the set of those of the nodes that exist."""
+        return sum(self.bits.get(name, 0) for name in set(names))
 
     def mask_of(self, names: Iterable[str]) -> NodeMask:
         """Return the set of these distinct nodes."""

@@ -1,0 +1,122 @@
+"""The other allocations that a member could have on its node, for when its first one blocks a later member.
+
+Devices that no claim of the gang tells apart are one class. Any allocation that could serve the gang better takes
+fewer devices of some class. So each result is followed by searches in which one class is cut to one device less.
+Later alternatives of `firstAvailable` come up when earlier ones lack devices.
+"""
+
+from collections import deque
+from collections.abc import Hashable, Iterator
+
+from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted
+from dra_scheduling.allocation.allocator import written
+from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
+from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.devices.bits import members, smallest
+from dra_scheduling.devices.ledger import Ledger
+from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.fit.evaluate import WHOLE_BUDGET, NodePlacement, find_placement
+from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.rules import first_resource_refusal
+from dra_scheduling.gangs.partial_gang import PartialGang
+
+Hidden = frozenset[tuple[DeviceCriteria | None, int]]
+"""Devices by number, hidden from requests with these criteria, or with None from all."""
+
+
+class _SmallerSpace(SearchSpace):
+    def __init__(self, pools: tuple[PoolOnNode, ...], ledger: Ledger, hidden: Hidden) -> None:
+        super().__init__(pools, ledger)
+        self._hidden = hidden
+
+    def available(self, wish: DeviceCriteria) -> int:
+        """Return the devices that the wish could be given now, without the hidden ones."""
+        return super().available(wish) & ~sum({1 << number for of, number in self._hidden if of in {None, wish}})
+
+
+class _AllocatedHost(AllocatingNodeHost):
+    def require_devices(self) -> Refusal | None:
+        """Return nothing: `result` is given, and the later rules judge it."""
+        return None
+
+
+def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator[NodePlacement]:
+    """Yield the pod's placement on the node, and then those that differ from it for other members."""
+    cluster, effort, state = gang.cluster, gang.effort, gang.cluster.nodes[node]
+    devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    first = find_placement(pod_class, state, devices)
+    if not isinstance(first, NodePlacement):
+        effort.is_undecided |= isinstance(first, Exhausted)
+        return
+    yield first
+    query = first.need.query
+    if query is None or first.allocated is None:
+        return
+    pools = cluster.pools.on_node(state.place)
+    board = SearchSpace(pools, cluster.ledger)
+    for found in _choices(gang, query, pools, board):
+        host = _AllocatedHost(pod_class, devices, WHOLE_BUDGET).visit(state)
+        allocated = host.result = written(query, found, found.picks, board, node)
+        is_new = allocated.allocations != first.allocated.allocations
+        if is_new and first_resource_refusal(pod_class.resource_checks, host) is None:
+            yield NodePlacement(first.need, allocated)
+
+
+def _choices(
+    gang: PartialGang, query: ClaimQuery, pools: tuple[PoolOnNode, ...], board: SearchSpace
+) -> Iterator[Chosen]:
+    effort, classes = gang.effort, _device_classes(gang.all_claims, board)
+    waiting = deque([Hidden()])
+    seen: set[Hashable] = set()
+    while waiting:
+        hidden, budget = waiting.popleft(), effort.budget.after(effort.steps)
+        if budget.is_spent:
+            effort.is_undecided = True
+            return
+        found = choose(query, _SmallerSpace(pools, gang.cluster.ledger, hidden), budget.share, is_late=budget.is_late)
+        effort.steps += found.steps + ATTEMPT_COST
+        effort.is_undecided |= isinstance(found, Exhausted)
+        if not isinstance(found, Chosen):
+            continue
+        if (found.choice, found.picks) not in seen:
+            seen.add((found.choice, found.picks))
+            yield found
+        for cut in _cuts(query, found, board.shareable, classes):
+            if (more := hidden | cut) not in seen:
+                seen.add(more)
+                waiting.append(more)
+
+
+def _cuts(query: ClaimQuery, found: Chosen, shareable: int, classes: list[int]) -> Iterator[Hidden]:
+    """Yield the smallest restrictions that each rule this allocation out."""
+    taken = 0
+    for alternatives, choice, picked in zip(query.asks, found.choice, found.picks, strict=True):
+        chosen = alternatives[choice].alternative
+        if not chosen.is_admin:
+            taken |= picked
+            yield from (frozenset({(chosen.wish, number)}) for number in members(picked & shareable))
+    for devices in classes:
+        if count := (devices & taken).bit_count():
+            yield frozenset((None, number) for number in members(devices ^ smallest(devices, count - 1)))
+
+
+def _device_classes(claims: ClaimQuery, board: SearchSpace) -> list[int]:
+    """Return the free devices that cannot be shared, in sets of those that are interchangeable for these claims."""
+    masks, free = [board.available(wish) for wish in claims.wishes], 0
+    for mask in masks:
+        free |= mask
+    masks += (group for source in claims.attributes for group in board.groups(source).values())
+    classes: dict[Hashable, int] = {}
+    for offset, pool, _ in board.pools:
+        for number in members((free & ~board.shareable) >> offset & pool.everything):
+            device, bit = pool.device(number), 1 << offset + number
+            # Capacity counts because queues may be charged by it.
+            effects = repr((device.consumes_counters, device.node_allocatable_resources, device.capacity))
+            reach = pool.placement(number), pool.pinned >> number & 1
+            key = (pool, reach, effects, *(bool(mask & bit) for mask in masks))
+            classes[key] = classes.get(key, 0) | bit
+    return list(classes.values())

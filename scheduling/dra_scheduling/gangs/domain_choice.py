@@ -1,0 +1,101 @@
+"""The order in which a group tries topology domains, and in which its members fill a domain."""
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from typing import NamedTuple
+
+from dra_scheduling.gangs.domain_room import RoomTree, fullest_first
+from dra_scheduling.gangs.member_view import MemberView
+from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
+from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of
+from dra_scheduling.topology.node_sets import NodeMask
+
+
+class NodeScope(NamedTuple):
+    """The nodes that members may go to, and what messages call them.
+
+    `packed` is the group that wants as few domains of its preferred level as possible among these nodes.
+    """
+
+    nodes: NodeMask
+    title: str = ""
+    packed: Shortfall | None = None
+
+
+def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeScope) -> Iterator[NodeScope]:
+    """Yield the domains for a group, the best first. Only those that cannot hold it are left out."""
+    seen: set[NodeMask] = {0}
+    running = {path[: levels.required] for path in paths_of(gang.cluster, levels.labels, group.anchors)}
+    for path in _paths(gang, group, levels, outer.nodes):
+        nodes = nodes_in(gang.cluster, levels.labels, path, outer.nodes)
+        if nodes not in seen and (not running or path[: levels.required] in running):
+            seen.add(nodes)
+            title = _title(group, levels, path) if path else outer.title
+            yield NodeScope(nodes, title, group if len(path) < levels.preferred else outer.packed)
+    if len(seen) == 1:
+        which = f"subgroup {group.name}" if group.name else "it"
+        gang.miss(f"no node that takes its pods has the labels {', '.join(levels.labels)} that {which} requires")
+
+
+def nearest_nodes(gang: PartialGang, view: MemberView, scope: NodeScope, pods: int) -> Iterator[NodeMask]:
+    """Yield sets of nodes for the next of so many pods: beside the last member first, then in ever wider domains."""
+    group = scope.packed
+    if group is None or group.levels is None:
+        return
+    cluster, labels, depth = gang.cluster, group.levels.labels, group.levels.preferred
+    last = [next(reversed(gang.placed.values())).node] if gang.placed else group.anchors
+    top = enclosing(cluster, labels, scope.nodes)[:depth]
+    near = next((path[:depth] for path in paths_of(cluster, labels, last) if path[: len(top)] == top), top)
+    for length in range(len(near), len(top) - 1, -1):
+        yield nodes_in(cluster, labels, view.tree(labels).best_fit(near[:length], depth, pods), scope.nodes)
+
+
+def _paths(gang: PartialGang, group: Shortfall, levels: Levels, nodes: NodeMask) -> Iterator[DomainPath]:
+    cluster, labels = gang.cluster, levels.labels
+    depths = range(levels.preferred or levels.required, max(levels.required, 1) - 1, -1)
+    running = paths_of(cluster, labels, group.anchors)
+    pods = (pod for below in group.walk() for equal in below.members for pod in equal.pods)
+    planned = paths_of(cluster, labels, (node for pod in pods for node in gang.planned_nodes(pod)))
+    yield from (path[:depth] for depth in depths for path in (*planned, *running))
+    if not running and depths:
+        yield from _by_room(gang, group, levels, nodes, depths)
+    if not levels.required:
+        yield ()
+
+
+def _by_room(
+    gang: PartialGang, group: Shortfall, levels: Levels, nodes: NodeMask, depths: Sequence[int]
+) -> Iterator[DomainPath]:
+    cluster, labels = gang.cluster, levels.labels
+    top = enclosing(cluster, labels, nodes)
+    lead = max(group.pending, key=lambda kind: (group.demand[kind], group.pending[kind]))
+    for kind in [lead] if group.demand[lead] else group.pending:
+        for pods in _sizes(group.pending[kind], max(group.demand[kind], 1)):
+            for depth in depths:
+                yield from fullest_first(partial(_tree, gang, kind, labels), top, depth, pods)
+    if levels.required and len(gang.placed) > gang.obstacle_depth:
+        # Too small as well, but the message is about the nearest miss.
+        rooms = _tree(gang, lead, labels).rooms
+        domains = sorted((-room, path) for path, room in rooms.items() if len(path) == levels.required)
+        if best := next((path for _, path in domains if nodes_in(cluster, labels, path, nodes)), None):
+            yield best
+
+
+def _sizes(pending: int, least: int) -> Iterator[int]:
+    """Yield ever smaller numbers of pods. The surplus has to follow the minimum, so room for it is looked for first."""
+    while pending > least:
+        yield pending
+        pending = (pending + least) // 2
+    yield least
+
+
+def _tree(gang: PartialGang, kind: MemberKind, labels: tuple[str, ...]) -> RoomTree:
+    view = gang.view(kind)
+    return RoomTree(()) if view is None else view.tree(labels)
+
+
+def _title(group: Shortfall, levels: Levels, path: DomainPath) -> str:
+    role = "that its running pods are in" if group.anchors else "that comes closest"
+    owner = f"for subgroup {group.name}, " if group.name else ""
+    return f"{owner}in the {levels.labels[len(path) - 1]} {role} ({'/'.join(path)}), "

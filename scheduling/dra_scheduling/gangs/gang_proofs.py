@@ -1,0 +1,127 @@
+"""Proofs that some nodes cannot hold what a group lacks. Each returns a sentence, empty if it proves nothing."""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial, reduce
+from operator import and_
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.resources import amount_text
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.gangs.domain_room import fullest_first
+from dra_scheduling.gangs.member_view import MemberView
+from dra_scheduling.gangs.node_room import UNBOUNDED, PodRoom
+from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.gangs.shortfall import Shortfall
+from dra_scheduling.gangs.topology_domains import enclosing, nodes_in
+from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.topology.node_sets import NodeMask
+
+Supply = str | tuple[DeviceCriteria, str]
+"""A resource of nodes by name, or the devices that match some criteria, with the name of their class."""
+
+
+def room_text(view: MemberView, room: PodRoom, wanted: int) -> str:
+    """Return the sentence for too little room."""
+    name = view.pod.metadata.name
+    if wanted == 1:
+        return f"no node takes pod {name}"
+    limit = f" (limited by {room.limit})" if room.limit else ""
+    return f"there is room for {room.pods} of {wanted} pods like {name}{limit}"
+
+
+def room_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+    """Prove that there is too little room for one kind of members, for all of them, or for equal subgroups."""
+    total = 0
+    for kind, pending in group.pending.items():
+        view = gang.view(kind)
+        if view is None:
+            # The search finds the refusal, which says more than a bound.
+            return ""
+        room = view.room(nodes, min(pending, group.size))
+        if room.pods < group.demand[kind]:
+            return room_text(view, room, group.demand[kind])
+        total += min(room.pods, pending)
+    if total < group.size:
+        return f"there is room for {total} of {group.size} pods"
+    return next(_slice_shortages(gang, group, nodes), "")
+
+
+def _slice_shortages(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> Iterator[str]:
+    """A rack with room for 15 pods holds three subgroups of 5, but only one of 8."""
+    shapes = Counter(
+        (child.levels.labels, child.levels.required, kind, size)
+        for child in group.children
+        if child.levels and child.levels.required
+        for kind, size in child.demand.items()
+        if size
+    )
+    for (labels, depth, kind, size), count in shapes.items():
+        wanted, view, found = count - (len(group.children) - group.needed), gang.view(kind), 0
+        if view is None or wanted <= 1:
+            continue
+        for path in fullest_first(partial(view.tree, labels), enclosing(gang.cluster, labels, nodes), depth, size):
+            found += view.room(nodes_in(gang.cluster, labels, path, nodes), size * wanted).pods // size
+            if found >= wanted:
+                break
+        else:
+            yield f"there is room for {found} of {wanted} subgroups that need {size} pods in one {labels[depth - 1]}"
+
+
+def sum_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+    """Prove that the members together request more than the nodes have. A device that many reach counts once.
+
+    This reads every node that fits, so it is for a search that has met a dead end.
+    """
+    cluster = gang.cluster
+    views = {view: count for kind, count in group.demand.items() if count and (view := gang.view(kind))}
+    fitting = {view: list(cluster.topology.nodes.names_in(view.fitting(nodes))) for view in views}
+    for supply, (wanted, names) in _demands(cluster, views, fitting).items():
+        states = [cluster.nodes[name] for name in names]
+        if isinstance(supply, str):
+            free = sum(state.free.get(supply, 0) for state in states)
+            if free < wanted:
+                return f"its pods request {amount_text(supply, wanted)} {supply}, with {amount_text(supply, free)} free"
+        elif (free := _free_devices(cluster, supply[0], states, wanted)) < wanted:
+            return f"its pods request {wanted} devices of class {supply[1]}, with {free} free"
+    return ""
+
+
+def _demands(
+    cluster: Cluster, counts: Mapping[MemberView, int], fitting: Mapping[MemberView, list[str]]
+) -> dict[Supply, tuple[int, set[str]]]:
+    """Return how much of each supply the members take wherever they go, and the nodes that it could come from."""
+    found: dict[Supply, tuple[int, set[str]]] = {}
+    for view, count in counts.items():
+        offers = sorted({cluster.nodes[node].offered for node in fitting[view]}, key=sorted)
+        needs = [_needs(cluster, view, offered) for offered in offers]
+        for supply, each in reduce(and_, needs).items() if needs else ():
+            wanted, nodes = found.get(supply, (0, set()))
+            nodes.update(fitting[view])
+            found[supply] = wanted + each * count, nodes
+    return found
+
+
+def _needs(cluster: Cluster, view: MemberView, offered: frozenset[str]) -> Counter[Supply]:
+    need = view.pod_class.needs.on(offered, cluster.classes)
+    found: Counter[Supply] = Counter()
+    if isinstance(need, Refusal):
+        return found
+    for name, amount in need.node.items():
+        found[name] = amount
+    for first, *others in view.rooms.bounds.own_requests(need.query) if need.query else ():
+        if not others:
+            found[first.alternative.wish, first.alternative.class_name] += first.alternative.wanted or 1
+    return found
+
+
+def _free_devices(cluster: Cluster, wish: DeviceCriteria, states: Sequence[NodeState], enough: int) -> int:
+    devices: set[object] = set()
+    for pool in {pool for state in states for pool in cluster.pools.on_node(state.place)}:
+        free = pool.available(wish, pool.free_devices(cluster.ledger))
+        if free & pool.shareable or len(devices) >= enough:
+            return UNBOUNDED
+        devices.update((pool.key, pool.device(number).name) for number in members(free))
+    return len(devices)

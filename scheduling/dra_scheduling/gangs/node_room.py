@@ -1,0 +1,121 @@
+"""Upper bounds on how many pods of one class a node holds. The rules decide; a bound only saves the search."""
+
+from bisect import bisect_left
+from collections.abc import Hashable, Iterator, Sequence
+from typing import NamedTuple
+
+from dra_scheduling.allocation.allocation_outcomes import Impossible
+from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claim_requests import ConstraintKind
+from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.allocation.prioritized_list import choose
+from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices import PoolOnNode
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.state.node_state import NodeState
+
+UNBOUNDED = 1 << 30
+MOST_COPIES = 32
+"""The allocator is asked about the claims of at most this many pods at once."""
+COPIES_STEPS = 2_000
+KEPT_COPIES = 1_024
+
+
+class PodRoom(NamedTuple):
+    """At most `pods` fit; `limit` names the resource that runs out."""
+
+    pods: int
+    limit: str
+
+
+def is_node_local(cluster: Cluster, pool: PoolOnNode) -> bool:
+    """Whether only one node has devices or counters of the pool."""
+    whole = cluster.pools.find(pool.key)
+    return whole is not None and not whole.wide and len(whole.nodes) == 1
+
+
+class NodeRoom:
+    """Bounds for one class. `shared` are the indexes of its unallocated claims that several members use."""
+
+    def __init__(self, cluster: Cluster, pod_class: PodClass, shared: frozenset[int]) -> None:
+        self._cluster, self._pod_class, self._shared = cluster, pod_class, shared
+        self._copies: dict[Hashable, int] = {}
+
+    def on(self, state: NodeState) -> PodRoom:
+        """Return the bound for a node. A device plugin and DRA both count, whichever serves the node."""
+        need = self._pod_class.needs.on(state.offered, self._cluster.classes)
+        if isinstance(need, Refusal):
+            return PodRoom(0, "")
+        rooms = [PodRoom(max(state.free.get(name, 0), 0) // each, name) for name, each in need.node.items() if each]
+        if self._pod_class.ports:
+            rooms.append(PodRoom(1, "host ports"))
+        room = min(rooms)
+        return room if need.query is None else self._with_devices(room, need.query, state)
+
+    def own_requests(self, query: ClaimQuery) -> list[tuple[FlatRequest, ...]]:
+        """Return the alternatives of each request that takes devices for every pod anew."""
+        return [
+            one
+            for one in query.asks
+            if one and one[0].claim_index not in self._shared and not one[0].alternative.is_admin
+        ]
+
+    def _with_devices(self, room: PodRoom, query: ClaimQuery, state: NodeState) -> PodRoom:
+        pools = self._cluster.pools.on_node(state.place)
+        board, requests = SearchSpace(pools, self._cluster.ledger), self.own_requests(query)
+        # The change log does not name the nodes that lose a device in common, so such devices count as free here.
+        common = sum(pool.everything << at for at, pool, _ in board.pools if not is_node_local(self._cluster, pool))
+        for alternatives in requests:
+            pods = sum(min(_bounds(ask, query, board, common)) for ask in alternatives)
+            if pods <= room.pods:
+                room = PodRoom(pods, _devices_text([alternatives]))
+        has_common = common and any(common & board.verdict(wish).usable for wish in query.wishes)
+        if room.pods <= 1 or not requests or has_common or _is_countable(query, board):
+            return room
+        seen = query.node_devices(pools, self._cluster.ledger)
+        pods = room.pods if seen is None else self._most_copies(query, board, seen.content, room.pods)
+        return room if pods == room.pods else PodRoom(pods, _devices_text(requests))
+
+    def _most_copies(self, query: ClaimQuery, board: SearchSpace, content: Hashable, bound: int) -> int:
+        """Return `bound`, or less if the allocator proves that the claims of so many pods do not fit together."""
+        most = min(bound, MOST_COPIES)
+        key = (query, content, most)
+        if key not in self._copies:
+            if len(self._copies) >= KEPT_COPIES:
+                self._copies.clear()
+            claims = [claim for index, claim in enumerate(query.claims) if index not in self._shared]
+            self._copies[key] = bisect_left(
+                range(1, most + 1),
+                1,
+                key=lambda copies: isinstance(choose(ClaimQuery(claims * copies), board, COPIES_STEPS), Impossible),
+            )
+        return bound if self._copies[key] == most else self._copies[key]
+
+
+def _bounds(ask: FlatRequest, query: ClaimQuery, board: SearchSpace, common: int) -> Iterator[int]:
+    """Yield bounds on how often one alternative can be served: by number, and by the values that have to match."""
+    wish, wanted = ask.alternative.wish, ask.alternative.wanted
+    devices = board.available(wish) | (common & board.verdict(wish).usable)
+    if devices & board.shareable:
+        yield UNBOUNDED
+    elif not wanted:
+        yield 1
+    else:
+        yield devices.bit_count() // wanted
+        for rule, source in zip(ask.rules, ask.sources, strict=True):
+            if query.rules[rule].kind is ConstraintKind.MATCH:
+                yield sum((devices & group).bit_count() // wanted for group in board.groups(source).values())
+
+
+def _is_countable(query: ClaimQuery, board: SearchSpace) -> bool:
+    """Whether counting devices gives the exact number."""
+    has_parts = board.shareable or any(pool.profile.consumers for _, pool, _ in board.pools)
+    is_one_request = sum(map(len, query.asks)) == 1
+    return is_one_request and not has_parts and [rule.kind for rule in query.rules] in ([], [ConstraintKind.MATCH])
+
+
+def _devices_text(requests: Sequence[Sequence[FlatRequest]]) -> str:
+    classes = sorted({ask.alternative.class_name for alternatives in requests for ask in alternatives})
+    return f"devices of class {', '.join(classes)}"

@@ -1,0 +1,135 @@
+"""The state of a gang search: the members that are assumed so far, and the furthest dead end."""
+
+from collections.abc import Hashable, Iterator
+from functools import cached_property
+
+from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claim_requests import ParsedClaim
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.member_view import MemberView, SearchEffort
+from dra_scheduling.gangs.node_room import is_node_local
+from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
+from dra_scheduling.gangs.topology_domains import path_of
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.topology.node_sets import NodeMask
+
+
+class PartialGang:
+    """Assumes members in a statement and takes them back, last in, first out."""
+
+    def __init__(
+        self, cluster: Cluster, trial: Statement, step: NextStep, root: Shortfall, budget: SearchBudget
+    ) -> None:
+        self.cluster, self.step, self.root = cluster, step, root
+        self._trial = trial
+        self.effort = SearchEffort(budget)
+        self.placed: dict[ObjectKey, Assignment] = {}
+        self.misses = 0
+        """The number of dead ends that other nodes might have avoided."""
+        self.obstacle = ""
+        self.obstacle_depth = -1
+        """How many members were placed when the search met the `obstacle`."""
+        self.refused: tuple[Pod, Refusal] | None = None
+        """The first member that was refused whatever the node, for example by the limit of its queue."""
+        self._views: dict[MemberKind, MemberView] = {}
+        self._classes = [kind.pod_class for kind in step.kinds if isinstance(kind.pod_class, PodClass)]
+
+    def view(self, kind: MemberKind, pod: Pod | None = None) -> MemberView | None:
+        """Return the view of this pod, or of any unplaced one of its kind; None if it is refused whatever the node."""
+        view = self._views.get(kind)
+        if view is not None and (pod is None or view.pod is pod):
+            return view
+        pod = pod or next(one for one in kind.pods if one.key not in self.placed)
+        resolved = usable_claims(self.cluster, pod)
+        if isinstance(resolved, Refusal):
+            self.refused = self.refused or (pod, resolved)
+            return None
+        found = class_of(self.cluster, pod, resolved) if self.placed else kind.pod_class
+        if isinstance(found, Refusal):
+            self.refused = self.refused or (pod, found)
+            return None
+        view = self._views[kind] = MemberView(self.cluster, self.effort, pod, resolved, found, self.step.shared_claims)
+        if kind.only is not None:
+            view.only = kind.only
+        return view
+
+    def assuming(self, assignment: Assignment) -> Iterator[None]:
+        """Yield once with the member assumed. It is taken back only if the search comes back for more."""
+        point, views = self._trial.checkpoint(), self._views
+        self._trial.assume(assignment)
+        self.placed[assignment.pod.key], self._views = assignment, {}
+        yield
+        self._trial.rollback(point)
+        self.placed.popitem()
+        self._views = views
+        for view in views.values():
+            view.expire()
+
+    def miss(self, obstacle: str) -> None:
+        """Take note of a dead end."""
+        self.misses += 1
+        if len(self.placed) > self.obstacle_depth:
+            self.obstacle, self.obstacle_depth = obstacle, len(self.placed)
+
+    def planned_nodes(self, pod: Pod) -> list[str]:
+        """Return the nodes that were promised to the pod or made for it."""
+        hints = self.step.hints[pod.key]
+        made = (state.node.name for _, state in self.cluster.nodes_made_for(pod))
+        return [node for node in (*hints.nominated, *made) if node not in hints.failed]
+
+    @cached_property
+    def all_claims(self) -> ClaimQuery:
+        """The claims of all kinds of members, on any node: whatever tells devices apart for this gang."""
+        claims: list[ParsedClaim] = []
+        for pod_class in self._classes:
+            offers = {state.offered for state in self.cluster.nodes.values()} if len(pod_class.extended) > 1 else ()
+            for offered in sorted({frozenset(), pod_class.extended, *offers}, key=sorted):
+                need = pod_class.needs.on(offered, self.cluster.classes)
+                if not isinstance(need, Refusal) and need.query is not None:
+                    claims += need.query.claims
+        return ClaimQuery(claims)
+
+    def fitting_by_kind(self) -> list[NodeMask]:
+        """Return the fitting nodes of each kind that has unplaced pods."""
+        left = (kind for kind in self.step.kinds if any(pod.key not in self.placed for pod in reversed(kind.pods)))
+        return [view.fitting(self.cluster.topology.nodes.everything) for view in map(self.view, left) if view]
+
+    def node_signature(self, node: str, fitting: list[NodeMask]) -> Hashable:
+        """Return a value that is equal for nodes that can swap roles in the rest of the search."""
+        cluster, query = self.cluster, self.all_claims
+        state, bit = cluster.nodes[node], cluster.topology.nodes.bits[node]
+        reached = cluster.pools.on_node(state.place)
+        pools = tuple(pool for pool in reached if any(pool.verdict(wish).matching for wish in query.wishes))
+        devices = query.node_devices(pools, cluster.ledger)
+        takes_of_node = any(view.indexed_slice.takes_of_node for pool in pools for view in pool.slice_views)
+        if devices is None or takes_of_node:
+            return node
+        return (
+            state.signature,
+            devices.content,
+            tuple(None if is_node_local(cluster, pool) else pool for pool in pools),
+            tuple(bool(nodes & bit) for nodes in fitting),
+            tuple(path_of(cluster, labels, node)[:depth] for labels, depth in self._levels),
+        )
+
+    @cached_property
+    def has_varying_claims(self) -> bool:
+        """Whether the number of devices that a member takes depends on where it goes."""
+        requests = (request for one in self._classes for claim in one.claims for request in claim.requests)
+        return any(request.is_list or request.alternatives[0].wants_all for request in requests)
+
+    @cached_property
+    def tells_nodes_apart(self) -> bool:
+        """Whether members read more of a node than `node_signature` holds."""
+        return bool(self.step.domains) or any(one.pod.has_storage for one in self._classes)
+
+    @cached_property
+    def _levels(self) -> set[tuple[tuple[str, ...], int]]:
+        return {(one.levels.labels, one.levels.required) for one in self.root.walk() if one.levels}

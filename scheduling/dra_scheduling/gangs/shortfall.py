@@ -1,0 +1,206 @@
+"""What a job lacks for its next step, as a tree of numbers: equal members are one kind and a count."""
+
+from collections import Counter
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import NodeHints
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.fit.inter_pod_affinity import AntiAffinityDomains
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.topology_domains import Levels, levels_of
+from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import volume_claims
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.topology.domains import Domains
+
+
+class MemberKind(msgspec.Struct, frozen=True, eq=False):
+    """Pending members that can swap places. `only` is the node that a plan ties them to, as in `NodeHints`."""
+
+    pod_class: PodClass | Refusal
+    only: str | None
+    pods: list[Pod]
+
+
+class EqualMembers(NamedTuple):
+    """The pods of one kind in one leaf, in scheduling order."""
+
+    kind: MemberKind
+    pods: tuple[Pod, ...]
+
+
+class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
+    """A group that needs `needed` of its `children`, or if it is a leaf, of the pods in `members`.
+
+    Every way to get there places at least `size` pods, and `demand` of each kind. `pending` counts all that wait.
+    `anchors` are the nodes of members that are placed already.
+    """
+
+    name: str
+    levels: Levels | None
+    needed: int
+    children: tuple["Shortfall", ...] = ()
+    members: tuple[EqualMembers, ...] = ()
+    size: int
+    demand: Mapping[MemberKind, int]
+    pending: Mapping[MemberKind, int]
+    anchors: frozenset[str]
+
+    def walk(self) -> Iterator["Shortfall"]:
+        """Yield this group and all below it."""
+        yield self
+        for child in self.children:
+            yield from child.walk()
+
+
+class NextStep:
+    """The smallest step of a job that the first of some pending members can be a part of.
+
+    That is the minimum of the topmost group above the pod that is not satisfied. If all are, it is the pod alone.
+    """
+
+    def __init__(self, cluster: Cluster, job: Job, pods: Sequence[Pod]) -> None:
+        self._cluster, self.job = cluster, job
+        self.hints: Mapping[ObjectKey, NodeHints] = {}
+        self._counts = cluster.jobs.counts(job)
+        self._leaf = cluster.jobs.leaf_of(job, pods[0])
+        self._path = _path_to(job.root, self._leaf)
+        self._unit = next((group for group in self._path if not group.is_satisfied(self._counts)), None)
+        leaves = {leaf.name for leaf in self._unit.leaves()} if self._unit else set()
+        self.pods = [pods[0], *(pod for pod in pods[1:] if leaves and cluster.jobs.leaf_of(job, pod) in leaves)]
+        """The pods that share the fate of this step."""
+        self.unready: dict[ObjectKey, Refusal] = {}
+        """The pods that cannot be tried, such as those with a scheduling gate."""
+        self.kinds: list[MemberKind] = []
+        self.shared_claims: set[ObjectKey] = set()
+        self.domains: list[Domains] = []
+        """The required affinity and spread terms of all members."""
+        self._members: dict[str, dict[MemberKind, list[Pod]]] = {}
+        self._anchors: dict[str, set[str]] = {}
+        self._levels: dict[str, Levels] = {}
+
+    @property
+    def depends_on_order(self) -> bool:
+        """Whether placing one member can open a node for another."""
+        opening = (one for one in self.domains if not isinstance(one, AntiAffinityDomains))
+        return any(one.selects(kind.pods[0]) for one in opening for kind in self.kinds)
+
+    def shortfall(self, hints: Mapping[ObjectKey, NodeHints]) -> Shortfall | Refusal:
+        """Return what is to be placed, or what the job has to wait for."""
+        cluster, job, self.hints = self._cluster, self.job, hints
+        if not self._path:
+            message = f'{job.key} has no subgroup "{self._leaf}" that pods can join'
+            return Refusal(reason="SubGroupUnknown", message=message, wake=ClusterEvent.POD)
+        for group in job.root.walk():
+            if group.constraint.is_set:
+                levels = levels_of(cluster, job, group.constraint)
+                if isinstance(levels, Refusal):
+                    return levels
+                self._levels[group.name] = levels
+        if self._unit is not None:
+            counts = self._counts + Counter(cluster.jobs.leaf_of(job, pod) for pod in self.pods)
+            if not self._unit.is_satisfied(counts):
+                return self._too_few(self._unit, counts)
+        for pod in cluster.jobs.placed(job) if self._levels or job.root.children else ():
+            self._anchors.setdefault(cluster.jobs.leaf_of(job, pod), set()).add(cluster.placements.node_of(pod.key))
+        self._sort_into_kinds()
+        ready = Counter({leaf: sum(map(len, kinds.values())) for leaf, kinds in self._members.items()})
+        return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts + ready)
+
+    def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
+        while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
+            group = child
+        # Without the present number: each new pod would rewrite the condition of all others.
+        which = f"subgroup {group.name}" if group.name else "it"
+        message = f"{self.job.key} waits for pods: {which} needs {group.minimum}, and fewer are ready to be scheduled"
+        return Refusal(reason="GangIncomplete", message=message, wake=ClusterEvent.POD | ClusterEvent.MEMBERS)
+
+    def _sort_into_kinds(self) -> None:
+        ready: list[tuple[Pod, PodClass | Refusal, list[ObjectKey]]] = []
+        for pod in sorted(self.pods, key=lambda pod: pod.rank):
+            resolved = usable_claims(self._cluster, pod)
+            if isinstance(resolved, Refusal):
+                self.unready[pod.key] = resolved
+            else:
+                ready.append((pod, class_of(self._cluster, pod, resolved), _claims_of(pod, resolved)))
+        users = Counter(key for _, _, claims in ready for key in claims)
+        self.shared_claims = {key for key, count in users.items() if count > 1}
+        classes = dict.fromkeys(found for _, found, _ in ready if isinstance(found, PodClass))
+        terms = {(type(one), one.identity): one for found in classes for check in found.checks for one in check.domains}
+        self.domains = list(terms.values())
+        kinds: dict[Hashable, MemberKind] = {}
+        for pod, found, claims in ready:
+            hints = self.hints[pod.key]
+            only = None if hints.failed else hints.only
+            shared = tuple(key if key in self.shared_claims else None for key in claims)
+            key = (found, only, shared, tuple(one.selects(pod) for one in self.domains))
+            kind = kinds.setdefault(key, MemberKind(found, only, []))
+            kind.pods.append(pod)
+            self._members.setdefault(self._cluster.jobs.leaf_of(self.job, pod), {}).setdefault(kind, []).append(pod)
+        self.kinds = list(kinds.values())
+
+    def _lacking(self, group: MemberGroup) -> Shortfall | None:
+        """Return the shortfall of a group on the path or below the unit; None if it has too few pods."""
+        if not group.children:
+            return self._lacking_pods(group)
+        if group.is_satisfied(self._counts):
+            candidates, needed = [self._path[self._path.index(group) + 1]], 1
+        else:
+            candidates = [child for child in group.children if not child.is_satisfied(self._counts)]
+            needed = group.minimum - (len(group.children) - len(candidates))
+        # A subgroup that runs in part is completed before another one is started.
+        children = sorted(filter(None, map(self._lacking, candidates)), key=lambda child: not child.anchors)
+        if len(children) < needed:
+            return None
+        pending: Counter[MemberKind] = Counter()
+        for child in children:
+            pending.update(child.pending)
+        return Shortfall(
+            name=group.name,
+            levels=self._levels.get(group.name),
+            needed=needed,
+            children=tuple(children),
+            size=sum(sorted(child.size for child in children)[:needed]),
+            demand={kind: sum(sorted(child.demand.get(kind, 0) for child in children)[:needed]) for kind in pending},
+            pending=pending,
+            anchors=frozenset(node for leaf in group.leaves() for node in self._anchors.get(leaf.name, ())),
+        )
+
+    def _lacking_pods(self, leaf: MemberGroup) -> Shortfall | None:
+        members = [EqualMembers(kind, tuple(pods)) for kind, pods in self._members.get(leaf.name, {}).items()]
+        needed = max(leaf.minimum - self._counts[leaf.name], 1)
+        spare = sum(len(one.pods) for one in members) - needed
+        if spare < 0:
+            return None
+        if not spare:
+            # With a leader placed first, the bound for its many workers is exact.
+            members.sort(key=lambda one: len(one.pods))
+        return Shortfall(
+            name=leaf.name,
+            levels=self._levels.get(leaf.name),
+            needed=needed,
+            members=tuple(members),
+            size=needed,
+            demand={kind: max(len(pods) - spare, 0) for kind, pods in members},
+            pending={kind: len(pods) for kind, pods in members},
+            anchors=frozenset(self._anchors.get(leaf.name, ())),
+        )
+
+
+def _claims_of(pod: Pod, resolved: ResolvedClaims) -> list[ObjectKey]:
+    """Return the claims, of devices and of volumes, through which placing the pod may tie others down."""
+    return [*(item.claim.key for item in resolved.unallocated), *(one.key for one in volume_claims(pod))]
+
+
+def _path_to(group: MemberGroup, leaf: str) -> list[MemberGroup]:
+    """Return the groups from this one down to the leaf; empty if there is no such leaf."""
+    if not group.children:
+        return [group] if group.name == leaf else []
+    return next(([group, *path] for child in group.children if (path := _path_to(child, leaf))), [])

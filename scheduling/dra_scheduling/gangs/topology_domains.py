@@ -1,0 +1,87 @@
+"""The domains of a Topology. A domain is a path of label values, so equally named racks of two blocks are two racks."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.model.podgroups import TopologyConstraint
+from dra_scheduling.topology.node_sets import NodeMask, Partition
+
+DomainPath = tuple[str, ...]
+
+
+class Levels(NamedTuple):
+    """The node labels of a topology, the widest first. `required` and `preferred` are depths, 0 for none."""
+
+    labels: tuple[str, ...]
+    required: int
+    preferred: int
+
+
+def levels_of(cluster: Cluster, job: Job, constraint: TopologyConstraint) -> Levels | Refusal:
+    """Return the levels that a constraint of the job names, or what does not exist."""
+    names = constraint.required_topology_level, constraint.preferred_topology_level
+    if not constraint.topology:
+        labels = aliases = tuple(dict.fromkeys(filter(None, names)))
+    elif topology := cluster.jobs.topologies.get(constraint.topology):
+        labels = tuple(level.node_label for level in topology.spec.levels)
+        aliases = tuple(level.alias for level in topology.spec.levels)
+    else:
+        return _unknown(job, f"Topology {constraint.topology} does not exist")
+    depths = {name: depth for known in (aliases, labels) for depth, name in enumerate(known, start=1)} | {"": 0}
+    for name in names:
+        if name not in depths:
+            return _unknown(job, f"Topology {constraint.topology} has no level {name}, only {', '.join(labels)}")
+    required, preferred = depths[names[0]], depths[names[1]]
+    return Levels(labels, required, preferred if preferred > required else 0)
+
+
+def path_of(cluster: Cluster, labels: tuple[str, ...], node: str) -> DomainPath:
+    """Return the narrowest domain of a node; empty if the node is gone or lacks one of the labels."""
+    state = cluster.nodes.get(node)
+    own = {} if state is None else state.node.metadata.labels
+    return tuple(own[label] for label in labels) if all(label in own for label in labels) else ()
+
+
+def paths_of(cluster: Cluster, labels: tuple[str, ...], nodes: Iterable[str]) -> list[DomainPath]:
+    """Return the narrowest domains of the nodes, sorted and each once."""
+    return sorted({path_of(cluster, labels, node) for node in nodes} - {()})
+
+
+def nodes_in(cluster: Cluster, labels: tuple[str, ...], path: DomainPath, among: NodeMask) -> NodeMask:
+    """Return those of the nodes that are in the domain; the empty path has all."""
+    for label, value in zip(labels, path, strict=False):
+        among &= cluster.topology.nodes.table(Partition(label, labels)).members.get(value, 0)
+    return among
+
+
+def enclosing(cluster: Cluster, labels: tuple[str, ...], nodes: NodeMask) -> DomainPath:
+    """Return the narrowest domain that has all of the nodes."""
+    path = path_of(cluster, labels, next(cluster.topology.nodes.names_in(nodes), ""))
+    while path and nodes_in(cluster, labels, path, nodes) != nodes:
+        path = path[:-1]
+    return path
+
+
+def required_domains(cluster: Cluster, job: Job) -> dict[str, list[str]] | None:
+    """Return the nodes of each domain that the whole job may be in, by name; None if it requires none.
+
+    Full domains are included, so that victims can be looked for in them. This reads every node.
+    """
+    levels = levels_of(cluster, job, job.root.constraint) if job.root.constraint.is_set else None
+    if not isinstance(levels, Levels) or not levels.required:
+        return None
+    running = (cluster.placements.node_of(pod.key) for pod in cluster.jobs.placed(job))
+    pinned = {path[: levels.required] for path in paths_of(cluster, levels.labels, running)}
+    found: dict[str, list[str]] = {}
+    for node in sorted(cluster.nodes):
+        path = path_of(cluster, levels.labels, node)[: levels.required]
+        if path and (not pinned or path in pinned):
+            found.setdefault("/".join(path), []).append(node)
+    return found
+
+
+def _unknown(job: Job, problem: str) -> Refusal:
+    return Refusal(reason="TopologyUnknown", message=f"{job.key}: {problem}", wake=ClusterEvent.POD)
