@@ -817,6 +817,41 @@ spec:
                       description: When the scheduler stops waiting for the victims.
                       type: string
                       format: date-time
+                gang:
+                  description: The BindRequests of the namespace that have this id are carried out together, or not at all.
+                  type: object
+                  required: [id, size]
+                  properties:
+                    id:
+                      description: New with each decision.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    size:
+                      description: How many BindRequests have this id.
+                      type: integer
+                      format: int32
+                      minimum: 1
+                    after:
+                      description: The name of a pod that has to be bound first.
+                      type: string
+                      maxLength: 253
+                groupClaims:
+                  description: Claims that are reserved for the pod's PodGroup (scheduling.k8s.io) instead of the pod.
+                  type: object
+                  required: [name, uid]
+                  properties:
+                    name:
+                      description: The name of the PodGroup.
+                      type: string
+                    uid:
+                      description: The UID of the PodGroup.
+                      type: string
+                    claims:
+                      description: The names of the ResourceClaims.
+                      type: array
+                      items:
+                        type: string
                 decision:
                   description: How many decisions about the pod came before this one, so that one which repeats the last is
                     a new one nevertheless.
@@ -828,9 +863,10 @@ spec:
               type: object
               properties:
                 phase:
-                  description: Counts only for the generation that was observed. Pending waits for devices or volumes.
+                  description: Counts only for the generation that was observed. Pending waits for devices, volumes or
+                    victims, Prepared for the other members of the gang.
                   type: string
-                  enum: ['', Pending, Succeeded, Failed]
+                  enum: ['', Pending, Prepared, Succeeded, Failed]
                 reason:
                   description: Why the last attempt failed, or what a pending one waits for.
                   type: string

@@ -13,7 +13,6 @@ from dra_scheduling.model.claims import (
     ResourceClaimStatus,
 )
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.pods import Pod
 
 
 def is_same_allocation(one: AllocationResult | None, other: AllocationResult | None) -> bool:
@@ -36,7 +35,7 @@ def is_same_requests(ours: Iterable[DeviceRequest], stored: Iterable[DeviceReque
 
 
 def is_reserved_for(claim: ResourceClaim, uid: str) -> bool:
-    """Whether the pod is among the claim's consumers."""
+    """Whether the pod or PodGroup is among the claim's consumers."""
     return any(consumer.uid == uid for consumer in claim.status.reserved_for)
 
 
@@ -45,16 +44,17 @@ def has_binding_conditions(allocation: AllocationResult | None) -> bool:
     return allocation is not None and any(result.binding_conditions for result in allocation.devices.results)
 
 
-def reserved(claim: ResourceClaim, pod: Pod, allocation: AllocationResult | None, now: str) -> ResourceClaimStatus:
-    """Return the claim's status with the allocation, unless it has one, and the pod as one more consumer.
+def reserved(
+    claim: ResourceClaim, consumer: ResourceClaimConsumerReference, allocation: AllocationResult | None, now: str
+) -> ResourceClaimStatus:
+    """Return the claim's status with the allocation, unless it has one, and one more consumer.
 
     A new allocation gets the time `now`, as with kube-scheduler. Binding conditions time out from then.
     """
     if allocation is not None:
         allocation = msgspec.structs.replace(allocation, allocation_timestamp=now)
     consumers = claim.status.reserved_for
-    if not is_reserved_for(claim, pod.metadata.uid):
-        consumer = ResourceClaimConsumerReference(resource="pods", name=pod.metadata.name, uid=pod.metadata.uid)
+    if not is_reserved_for(claim, consumer.uid):
         consumers = (*consumers, consumer)
     return msgspec.structs.replace(
         claim.status, allocation=claim.status.allocation or allocation, reserved_for=consumers

@@ -12,6 +12,7 @@ from dra_scheduling.model.bindrequests import (
     BindRequest,
     BindRequestSpec,
     ExtendedResourceClaimAllocation,
+    GroupClaims,
     VolumeBinding,
 )
 from dra_scheduling.model.claims import (
@@ -22,6 +23,7 @@ from dra_scheduling.model.claims import (
     DeviceClaim,
     DeviceRequest,
     ResourceClaim,
+    ResourceClaimConsumerReference,
     ResourceClaimSpec,
 )
 from dra_scheduling.model.ids import ObjectKey
@@ -84,6 +86,14 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     extended: ExtendedResourceClaimAllocation | None
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
     volumes: tuple[PlannedVolume, ...] = ()
+    group: GroupClaims | None = None
+
+    def consumer_of(self, claim: ResourceClaim) -> ResourceClaimConsumerReference:
+        """Return whom the claim is to be reserved for: the pod, or its PodGroup."""
+        group, pod = self.group, self.pod.metadata
+        if group is not None and claim.metadata.name in group.claims:
+            return ResourceClaimConsumerReference("scheduling.k8s.io", "podgroups", group.name, group.uid)
+        return ResourceClaimConsumerReference(resource="pods", name=pod.name, uid=pod.uid)
 
     @property
     def volume_keys(self) -> set[ObjectKey]:
@@ -128,7 +138,7 @@ def binding_state(request: BindRequest, pod: Pod | None) -> Bound | GiveUp | Gon
 
 def awaited_claims(request: BindRequest) -> tuple[ObjectKey, ...]:
     """Return the PersistentVolumeClaims that a BindRequest is to bind; none once it has ended."""
-    bindings = () if request.has_ended else request.spec.volume_bindings
+    bindings = () if request.has_ended or request.spec.promise else request.spec.volume_bindings
     return tuple(ObjectKey(request.metadata.namespace, binding.claim_name) for binding in bindings)
 
 
@@ -168,6 +178,7 @@ def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
         regular=tuple(regular.values()),
         extended=spec.extended_resource_claim_allocation,
         volumes=volumes,
+        group=spec.group_claims,
     )
 
 

@@ -98,6 +98,22 @@ class Pods(PodBinder, Protocol):
         ...
 
 
+class Evictions(Protocol):
+    """Ends pods, with their own grace period. Every call holds only for the UID of the pod given."""
+
+    async def dry_run(self, pod: Pod) -> None:
+        """Raise what `evict` would raise, and change nothing."""
+        ...
+
+    async def evict(self, pod: Pod) -> None:
+        """Evict the pod through the Eviction API. Raises `BudgetError` if a PodDisruptionBudget forbids that."""
+        ...
+
+    async def delete(self, pod: Pod) -> None:
+        """Delete the pod, whatever budgets say."""
+        ...
+
+
 class BindRequests(Protocol):
     """BindRequests. Every write holds only for the UID of the object given."""
 
@@ -153,6 +169,14 @@ class View(Protocol):
 
     def bind_requests_holding(self, device: DeviceID) -> Iterable[BindRequest]:
         """Return the BindRequests that name the device and have neither succeeded nor failed."""
+        ...
+
+    def gang_members(self, gang: ObjectKey) -> Iterable[BindRequest]:
+        """Return the BindRequests of the gang with this namespace and id, in any phase."""
+        ...
+
+    def pods_using(self, claim: ObjectKey) -> Iterable[Pod]:
+        """Return the pods that refer to the ResourceClaim. Unlike the other lookups, this may read all pods."""
         ...
 
     def claim(self, key: ObjectKey) -> ResourceClaim | None:
@@ -258,6 +282,10 @@ class Changes(Protocol):
         """Notice, for as long as the context lasts, what changes in objects of these names, of whatever kind."""
         ...
 
+    def changed(self, key: ObjectKey) -> None:
+        """Wake the binds that wait for this name."""
+        ...
+
 
 class WaitCause(Enum):
     """What a bind waits for. The value is the reason of the pod's event."""
@@ -277,6 +305,10 @@ class Report(Protocol):
         """Devices or volumes have to become ready before the pod is bound (an event on the pod)."""
         ...
 
+    def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
+        """The victim was evicted for the pod (an event on both); `reason` is that of the promise."""
+        ...
+
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         """The BindRequest failed for good and everything is undone (event `BindFailed` on the pod)."""
         ...
@@ -288,6 +320,7 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     claims: Claims
     volumes: PersistentVolumes
     pods: Pods
+    evictions: Evictions
     bind_requests: BindRequests
     view: View
     clock: Clock

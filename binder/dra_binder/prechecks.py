@@ -73,7 +73,7 @@ def is_contended(plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: Vi
 
 def unusable(regular: RegularClaim, claim: ResourceClaim, plan: Plan) -> GiveUp | None:
     """Return why the pod cannot be added to the claim in the state given, or None."""
-    uid = plan.pod.metadata.uid
+    uid = plan.consumer_of(claim).uid
     subject = f"claim {claim.key}"
     owner = claim.metadata.controller
     if claim.metadata.is_deleting:
@@ -243,7 +243,7 @@ def _is_rival(other: BindRequest, key: ObjectKey | None, allocation: AllocationR
     Without a key the allocation is that of a special claim, which is no claim of another pod.
     """
     pod = view.pod(other.pod_key)
-    if pod is None or binding_state(other, pod) is not None:
+    if pod is None or other.spec.promise is not None or binding_state(other, pod) is not None:
         return False
     keys = claim_keys(pod)
     promised = [

@@ -3,7 +3,7 @@
 A driver says so in `status.devices` of the claim. What cannot be got ready, or not in time, is given back.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 
 import msgspec
@@ -11,7 +11,12 @@ import msgspec
 from dra_binder.allocations import has_binding_conditions, is_reserved_for, is_same_allocation
 from dra_binder.ports import View, WaitCause
 from dra_binder.stops import GiveUp
-from dra_scheduling.model.claims import DeviceCondition, DeviceRequestAllocationResult, ResourceClaim
+from dra_scheduling.model.claims import (
+    DeviceCondition,
+    DeviceRequestAllocationResult,
+    ResourceClaim,
+    ResourceClaimConsumerReference,
+)
 
 TRUE = "True"
 MOST_NAMED = 3
@@ -39,7 +44,9 @@ def combine(devices: NotReady | GiveUp | None, volumes: NotReady | GiveUp | None
     return NotReady(reason, min(filter(None, (devices.seconds, volumes.seconds)), default=None))
 
 
-def latest(written: Iterable[ResourceClaim], view: View, uid: str) -> tuple[ResourceClaim, ...] | GiveUp:
+def latest(
+    written: Iterable[ResourceClaim], view: View, consumer_of: Callable[[ResourceClaim], ResourceClaimConsumerReference]
+) -> tuple[ResourceClaim, ...] | GiveUp:
     """Return the claims as the cache has them by now, unless the pod has lost one of them."""
     claims: list[ResourceClaim] = []
     for claim in written:
@@ -47,7 +54,7 @@ def latest(written: Iterable[ResourceClaim], view: View, uid: str) -> tuple[Reso
             claims.append(claim)
             continue
         shown = view.claim(claim.key)
-        if shown is None or _is_lost(claim, shown, uid):
+        if shown is None or _is_lost(claim, shown, consumer_of(claim).uid):
             return GiveUp(f"claim {claim.key} has been taken away from the pod")
         claims.append(shown)
     return tuple(claims)

@@ -55,7 +55,7 @@ async def reserve_special(ports: Ports, plan: Plan) -> ResourceClaim | Stop | No
         return None if is_reusable(claim, plan) else Retry(f"special claim {claim.key} was changed by somebody else")
 
     try:
-        return await _reserve(ports, created, plan.pod, plan.extended.allocation, changed)
+        return await _reserve(ports, created, plan, plan.extended.allocation, changed)
     except MissingError as error:
         return Retry(str(error))
 
@@ -65,9 +65,10 @@ async def reserve_regular(
 ) -> ResourceClaim | Stop:
     """Return the claim, allocated and with the pod among its consumers; entries of others stay as they are."""
     try:
-        return await _reserve(
-            ports, claim, plan.pod, regular.allocation, lambda current: unusable(regular, current, plan)
-        )
+        if plan.group is not None and regular.key.name in plan.group.claims:
+            # Most members write nothing, so no conflict would tell them that another one has just released the claim.
+            claim = await ports.claims.get(regular.key)
+        return await _reserve(ports, claim, plan, regular.allocation, lambda current: unusable(regular, current, plan))
     except MissingError:
         return GiveUp(f"claim {regular.key} does not exist any more")
 
@@ -206,7 +207,7 @@ async def _create_as(ports: Ports, plan: Plan, name: str) -> ResourceClaim | Ret
 async def _reserve(
     ports: Ports,
     claim: ResourceClaim,
-    pod: Pod,
+    plan: Plan,
     allocation: AllocationResult | None,
     check: Callable[[ResourceClaim], Stop | None],
 ) -> ResourceClaim | Stop:
@@ -214,7 +215,7 @@ async def _reserve(
 
     Without its finalizer the claim controller would never take the allocation back.
     """
-    current = claim
+    current, consumer = claim, plan.consumer_of(claim)
     for _ in range(MAX_CONFLICTS):
         stop = check(current)
         if stop is not None:
@@ -223,8 +224,8 @@ async def _reserve(
             if CLAIM_FINALIZER not in current.metadata.finalizers:
                 finalizers = (*current.metadata.finalizers, CLAIM_FINALIZER)
                 current = await ports.claims.replace_finalizers(current, finalizers)
-            if not is_reserved_for(current, pod.metadata.uid):
-                status = reserved(current, pod, allocation, ports.clock.now())
+            if not is_reserved_for(current, consumer.uid):
+                status = reserved(current, consumer, allocation, ports.clock.now())
                 current = await ports.claims.replace_status(current, status)
         except ConflictError:
             current = await ports.claims.get(claim.key)

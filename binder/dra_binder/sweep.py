@@ -35,7 +35,7 @@ def sweep(
         (request for request in bind_requests if not request.has_ended),
         key=lambda one: (one.metadata.creation_timestamp, one.metadata.uid),
     )
-    spoken_for = {request.pod_uid for request in living}
+    spoken_for = {request.pod_uid for request in living if request.spec.promise is None}
     held: dict[ObjectKey, list[ResourceClaim]] = {}
     for claim in claims:
         for key, uid in consumer_keys(claim):

@@ -6,10 +6,10 @@ import msgspec
 
 from dra_binder.allocations import is_reserved_for, released
 from dra_binder.plan import special_names
-from dra_binder.ports import Claims, View
+from dra_binder.ports import Claims, Ports, View
 from dra_binder.turns import Turns
 from dra_kube.errors import ConflictError, MissingError
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.bindrequests import FAILED, BindGang, BindRequest
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -54,6 +54,33 @@ async def release(claims: Claims, turns: Turns, leftover: Leftover, ours: Iterab
     for key in sorted(leftover.special | leftover.regular):
         async with turns.at(key):
             await _release(claims, key, leftover, allocations)
+
+
+async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest, aborted: BindGang | None) -> None:
+    """Take the PodGroup out of its claims that no other pod uses or is about to use. Raises `ApiError`.
+
+    The members of an `aborted` gang will not use them.
+    """
+    group = request.spec.group_claims
+    if group is None or request.spec.promise is not None:
+        return
+    for name in group.claims:
+        key = ObjectKey(request.metadata.namespace, name)
+        async with turns.at(key):
+            claim = await _find(ports.claims, key)
+            if claim is None or not is_reserved_for(claim, group.uid):
+                continue
+            if not any(_needs_claims(pod, request, aborted, ports.view) for pod in ports.view.pods_using(key)):
+                await ports.claims.replace_status(claim, released(claim, group.uid, None))
+
+
+def _needs_claims(pod: Pod, undone: BindRequest, aborted: BindGang | None, view: View) -> bool:
+    if pod.spec.node_name:
+        return True
+    request = view.bind_request(pod.key)
+    if request is None or request.phase == FAILED or request.pod_uid == undone.pod_uid:
+        return False
+    return aborted is None or request.spec.gang != aborted
 
 
 async def discard(claims: Claims, claim: ResourceClaim) -> None:

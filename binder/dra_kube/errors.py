@@ -44,6 +44,10 @@ class ThrottledError(ApiError):
     """429: nothing was applied."""
 
 
+class BudgetError(ThrottledError):
+    """429 to an eviction: a PodDisruptionBudget does not allow it now."""
+
+
 class UnclearError(ApiError):
     """5xx, a reset or a time-out: the request may have been applied."""
 
@@ -51,12 +55,16 @@ class UnclearError(ApiError):
 def error_of(action: str, code: int, answer: Mapping[str, Any], headers: Mapping[str, str]) -> ApiError:
     """Return the error for an HTTP status of 400 or more, with what its Status object says."""
     details: Mapping[str, Any] = answer.get("details") or {}
-    error = _class_of(code)(
+    causes = details.get("causes") or ()
+    kind = _class_of(code)
+    if kind is ThrottledError and any(cause.get("reason") == "DisruptionBudget" for cause in causes):
+        kind = BudgetError
+    error = kind(
         action,
         code,
         reason=str(answer.get("reason") or ""),
         message=str(answer.get("message") or ""),
-        causes=tuple(str(cause.get("field") or "") for cause in details.get("causes") or ()),
+        causes=tuple(str(cause.get("field") or "") for cause in causes),
     )
     if code == HTTPStatus.TOO_MANY_REQUESTS:
         asked = headers.get("Retry-After") or str(details.get("retryAfterSeconds") or "1")

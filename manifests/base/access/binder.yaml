@@ -46,6 +46,13 @@ rules:
   - apiGroups: [""]
     resources: [pods/binding]
     verbs: [create]
+  # Victims are evicted. They are deleted only where the scheduler is set to override PodDisruptionBudgets.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [delete]
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests/status]
     verbs: [patch]

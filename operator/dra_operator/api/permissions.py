@@ -57,6 +57,7 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
         wanted += [_on(CLAIMS, verb, below) for below in ("status", "binding") for verb in ("update", "patch")]
         wanted += [_on(PODS, "get"), _on(PODS, "patch", "status"), _on(PODS, "create", "binding")]
         wanted += [_on(resource, verb) for resource in (VOLUMES, VOLUME_CLAIMS) for verb in ("get", "patch")]
+        wanted += [_on(PODS, "create", "eviction"), _on(PODS, "delete")]
         wanted += [_on(BIND_REQUESTS, "patch", "status"), _on(BIND_REQUESTS, "delete")]
     if Role.NODECLAIMS in settings.roles:
         wanted += _for_nodeclaims(settings.nodeclaims, frozenset(watched))

@@ -15,6 +15,7 @@ from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.bindrequests import (
+    BindGang,
     BindRequest,
     BindRequestSpec,
 )
@@ -70,9 +71,14 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     return CycleResult(outcomes=tuple(outcomes.values()), search_steps=steps)
 
 
-def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LIMIT) -> BindRequest:
-    """Return the BindRequest that writes a decision down; it carries the pod's name, uid and ownership."""
+def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LIMIT, gang_id: str = "") -> BindRequest:
+    """Return the BindRequest that writes a decision down; it carries the pod's name, uid and ownership.
+
+    Where a binder runs, each decision about a gang needs a `gang_id` of its own.
+    """
     pod = assignment.pod
+    members = assignment.gang or (pod.metadata.name,)
+    gang = BindGang(gang_id or members[0], len(members), assignment.follows)
     owner = OwnerReference(api_version="v1", kind="Pod", name=pod.metadata.name, uid=pod.metadata.uid)
     return BindRequest(
         metadata=ObjectMeta(
@@ -93,6 +99,8 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
             volume_bindings=assignment.volumes,
             backoff_limit=backoff_limit,
             promise=assignment.promise,
+            gang=gang if assignment.gang or assignment.follows else None,
+            group_claims=assignment.group_claims,
         ),
     )
 

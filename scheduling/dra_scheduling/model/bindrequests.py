@@ -1,7 +1,7 @@
 """BindRequest (scheduling.run.ai/v1alpha2): a complete decision, written down for the binder to carry out.
 
 Group, fields and meaning are KAI's. `podUID`, `claimUID`, `decision`, `volumeBindings`, what claims take of the node,
-and the status fields after `failedAttempts` are additions, all optional.
+`promise`, `gang`, `groupClaims` and the status fields after `failedAttempts` are additions, all optional.
 """
 
 from msgspec import field
@@ -12,6 +12,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, NodeAllocatableResourceClaimStatus
 
 PENDING = "Pending"
+PREPARED = "Prepared"
 SUCCEEDED = "Succeeded"
 FAILED = "Failed"
 
@@ -81,6 +82,25 @@ class BindPromise(Value, frozen=True, kw_only=True):
     expires: str = ""
 
 
+class BindGang(Value, frozen=True):
+    """The `size` BindRequests of a namespace that have this `id` are carried out together, or not at all.
+
+    Each decision has a new `id`. Pods above the minimum of their group name in `after` a pod that is bound first.
+    """
+
+    id: str
+    size: int
+    after: str = ""
+
+
+class GroupClaims(Value, frozen=True):
+    """The names of the pod's ResourceClaims that are reserved for its PodGroup (scheduling.k8s.io), not for the pod."""
+
+    name: str
+    uid: str
+    claims: tuple[str, ...] = ()
+
+
 class BindRequestSpec(Value, frozen=True):
     """The decision. `decision` counts those about the pod from 0 on, so that a repeated one is a new generation."""
 
@@ -96,12 +116,15 @@ class BindRequestSpec(Value, frozen=True):
     backoff_limit: int | None = None
     decision: int = 0
     promise: BindPromise | None = None
+    gang: BindGang | None = None
+    group_claims: GroupClaims | None = None
 
 
 class BindRequestStatus(Value, frozen=True):
     """How far the binder got. A phase counts only for the generation that it was observed at.
 
-    `Pending` is a bind that waits for devices or volumes: `reason` says for which, `last_attempt_time` since when.
+    `Pending` waits for devices, volumes or evicted victims: `reason` says for which, `last_attempt_time` since when.
+    `Prepared` is a member of a gang that lacks only its Binding.
     """
 
     phase: str = ""

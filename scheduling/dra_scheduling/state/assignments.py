@@ -8,6 +8,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.bindrequests import (
     BindPromise,
     ExtendedResourceClaimAllocation,
+    GroupClaims,
     ResourceClaimAllocation,
     VolumeBinding,
 )
@@ -37,6 +38,7 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     """The names of the pods that are bound all or none, this one among them. Empty if it stands alone."""
     follows: str = ""
     """The name of a pod that has to be bound first: this one is surplus of a gang whose minimum is being bound."""
+    group_claims: GroupClaims | None = None
 
     @property
     def is_plain(self) -> bool:

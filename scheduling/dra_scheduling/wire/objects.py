@@ -1,11 +1,12 @@
 """One reader and one writer for all kinds; msgspec's types carry the description."""
 
 from collections.abc import Mapping
-from typing import TypeVar
+from typing import TypeVar, cast
 
 import msgspec
 
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import REGISTRY, KubernetesObject
@@ -14,6 +15,7 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
+from dra_scheduling.wire.guarded_fields import with_guard, without_guard
 from dra_scheduling.wire.interning import share_node, share_parts, share_pod
 from dra_scheduling.wire.wire_faults import faults, unknown_fields
 from kube_cel.quantity import Quantity
@@ -92,6 +94,8 @@ def read_as(kind: type[T], raw: object) -> T:
         share_node(value)
     elif isinstance(value, ResourceSlice):
         share_parts(value)
+    elif isinstance(value, BindRequest):
+        value = cast("T", without_guard(value))
     metadata = getattr(value, "metadata", None)
     if kind in API_OF and not getattr(metadata, "name", ""):
         raise InvalidObjectError(_subject(raw, kind.__name__), "$.metadata.name", "expected a name")
@@ -118,7 +122,8 @@ def unknown_fields_of(raw: object) -> tuple[WireFault, ...]:
 def write(value: KubernetesObject) -> dict[str, object]:
     """Return the object as plain mappings, with `apiVersion` and `kind`."""
     api_version, kind = API_OF[type(value)]
-    return {"apiVersion": api_version, "kind": kind, **write_value(value)}
+    plain = {"apiVersion": api_version, "kind": kind, **write_value(value)}
+    return with_guard(value, plain) if isinstance(value, BindRequest) else plain
 
 
 def write_value(value: Value) -> dict[str, object]:

@@ -58,13 +58,25 @@ class InMemoryServer:
     others do while a bind waits: at the second given, or as soon as a bind waits where that has passed.
     """
 
-    __slots__ = ("after_write", "bindings", "changes", "clock", "later", "objects", "rules", "version", "writes")
+    __slots__ = (
+        "after_write",
+        "bindings",
+        "budgets",
+        "changes",
+        "clock",
+        "later",
+        "objects",
+        "rules",
+        "version",
+        "writes",
+    )
 
     def __init__(self, *rules: FaultRule) -> None:
         self.objects: dict[tuple[type[Stored], ObjectKey], Stored] = {}
         self.changes: list[ServerChange] = []
         self.writes: list[str] = []
         self.bindings: list[tuple[str, str]] = []
+        self.budgets: dict[str, int] = {}
         self.rules = list(rules)
         self.clock = InMemoryClock()
         self.version = 0

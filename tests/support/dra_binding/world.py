@@ -7,7 +7,8 @@ from dra_binder.allocations import devices_of
 from dra_binder.binder import Binder, Ending
 from dra_binder.settings import BinderSettings
 from dra_binder.sweep import sweep
-from dra_binding.fake_ports import InMemoryReport, InMemoryView, in_memory_ports
+from dra_binding.fake_ports import InMemoryReport, in_memory_ports
+from dra_binding.fake_view import InMemoryView
 from dra_binding.faults import Crash, FaultRule
 from dra_binding.server import InMemoryServer
 from dra_builders.values import claim, node, on_node, pod, request, reserved_for, templated_pod

@@ -1,10 +1,12 @@
 """The binder's role: `dra_binder` over the API server, with the cache as its view."""
 
+import asyncio
 import time
 from collections.abc import Callable, Coroutine
 
 from structlog.typing import FilteringBoundLogger
 
+from dra_binder.barrier import Barriers
 from dra_binder.binder import Binder, Ending
 from dra_binder.ports import Ports, WaitCause
 from dra_binder.settings import BinderSettings
@@ -15,8 +17,10 @@ from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, scheduled
+from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api.leases import Leadership
 from dra_operator.concurrency import Slot
+from dra_operator.metrics import EVICTIONS
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
 from dra_operator.roles.binder.view import ClusterView
@@ -28,6 +32,8 @@ from dra_scheduling.wire import KubernetesObject
 
 # The server's word after 429: a bind that has begun is cheaper to finish than to undo.
 PATIENCE = RetryPolicy(attempts=4, backoff=Backoff(0.0, 0.0), repeated=(ThrottledError,), most_asked=10.0)
+PREEMPTED = "Preempted"
+PREEMPTING = "Preempting"
 
 
 class SlotClock:
@@ -66,6 +72,13 @@ class EventReport:
         message = f"Binding to {request.spec.selected_node}: {reason}"
         self._tell(pod, EventType.NORMAL, cause.value, message)
 
+    def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
+        """Tell both pods, and count the eviction."""
+        EVICTIONS.labels(reason).inc()
+        why = f"on node {request.spec.selected_node} (reason: {reason})"
+        self._tell(victim, EventType.NORMAL, PREEMPTED, f"Preempted by pod {pod.key} {why}")
+        self._tell(pod, EventType.NORMAL, PREEMPTING, f"Evicted pod {victim.key} to run {why}")
+
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:
         """Tell why the pod is not on its node."""
         self._recorder.tell(bind_failed(pod, request.spec.selected_node, reason))
@@ -83,6 +96,7 @@ class LevelBinder:
         self._rules = rules
         self._gate = gate
         self._turns = Turns()
+        self._barriers = Barriers()
 
     async def run(self, request: BindRequest, log: FilteringBoundLogger, slot: Slot) -> Ending:
         """Bind the pod of the BindRequest or undo everything."""
@@ -94,7 +108,7 @@ class LevelBinder:
         await self._binder(Slot()).clean(leftover, log)
 
     def _binder(self, slot: Slot) -> Binder:
-        return Binder(self._ports(slot), self._rules, self._turns)
+        return Binder(self._ports(slot), self._rules, self._turns, self._barriers)
 
 
 class BinderRole:
@@ -116,9 +130,11 @@ class BinderRole:
         def ports(slot: Slot) -> Ports:
             patient = RetryingApi(api, PATIENCE, slot.sleep)
             return Ports(
-                claims=KubeClaims(patient),
+                # A bind keeps its slot while it has its turn at a claim: those who wait for that may hold all others.
+                claims=KubeClaims(RetryingApi(api, PATIENCE, asyncio.sleep)),
                 volumes=KubeVolumes(patient),
                 pods=KubePods(patient),
+                evictions=KubeEvictions(api),
                 bind_requests=KubeBindRequests(patient),
                 view=view,
                 clock=SlotClock(slot),

@@ -4,6 +4,7 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
 
 from dra_binder.allocations import consumer_keys, devices_of
+from dra_binder.barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
 from dra_operator.roles.binder.rivals import Rivals
@@ -20,7 +21,7 @@ from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.volumes.in_tree import may_access
 from dra_scheduling.wire import KubernetesObject
@@ -97,6 +98,7 @@ class ClusterView:
         self._requests_by_device: InvertedIndex[DeviceID] = InvertedIndex()
         self._requests_by_pod: InvertedIndex[str] = InvertedIndex()
         self._requests_by_volume_claim: InvertedIndex[ObjectKey] = InvertedIndex()
+        self._requests_by_gang: InvertedIndex[ObjectKey] = InvertedIndex()
         self._unjudged: dict[ObjectKey, float] = {}
         self._contended: dict[PoolKey, float] = {}
         # Pods of ours that went: their claims outlive them for a while, and are no sign of another scheduler.
@@ -113,6 +115,7 @@ class ClusterView:
                 self._requests_by_device.set(value.key, _asked_for(value))
                 self._requests_by_pod.set(value.key, (value.pod_uid,))
                 self._requests_by_volume_claim.set(value.key, awaited_claims(value))
+                self._requests_by_gang.set(value.key, gang_keys(value))
             case ResourceSlice():
                 self._pools.apply(value)
             case Node():
@@ -131,6 +134,7 @@ class ClusterView:
                 self._requests_by_device.set(value.key, ())
                 self._requests_by_pod.set(value.key, ())
                 self._requests_by_volume_claim.set(value.key, ())
+                self._requests_by_gang.set(value.key, ())
             case ResourceSlice():
                 self._pools.remove(value.metadata.name)
             case Node():
@@ -163,6 +167,16 @@ class ClusterView:
     def bind_requests_of_pod(self, uid: str) -> Iterator[BindRequest]:
         """Yield the BindRequests that mean this pod, whatever became of them."""
         return self._requests_in(self._requests_by_pod, uid)
+
+    def gang_members(self, gang: ObjectKey) -> Iterator[BindRequest]:
+        """Yield the BindRequests of the gang with this namespace and id, in any phase."""
+        return self._requests_in(self._requests_by_gang, gang)
+
+    def pods_using(self, claim: ObjectKey) -> Iterator[Pod]:
+        """Yield the pods that refer to the claim. Only a failed bind asks, which is not worth an index."""
+        return (
+            pod for pod in self._cache.of_kind(Pod) if pod.spec.resource_claims and claim in claim_keys(pod).values()
+        )
 
     def claim(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim."""

@@ -32,7 +32,9 @@ class SlotChange:
             self._waiting.add(task)
             try:
                 with suppress(TimeoutError):
-                    await asyncio.wait_for(self._happened.wait(), seconds)
+                    # Before Python 3.12, wait_for loses a cancellation that comes together with the event.
+                    async with asyncio.timeout(seconds):
+                        await self._happened.wait()
             finally:
                 self._waiting.discard(task)
 
@@ -41,7 +43,7 @@ class ChangeHub:
     """Wakes the binds that wait for a change of some objects; told of every object that changes."""
 
     def __init__(self) -> None:
-        self._happened: dict[ObjectKey, set[asyncio.Event]] = {}
+        self._happened: dict[ObjectKey, dict[asyncio.Event, None]] = {}
         self._waiting: set[asyncio.Task[object] | None] = set()
 
     @property
@@ -50,7 +52,7 @@ class ChangeHub:
         return frozenset(task for task in self._waiting if task is not None)
 
     def changed(self, key: ObjectKey) -> None:
-        """Wake who waits for an object of this name."""
+        """Wake who waits for an object of this name, in the order in which they began to wait."""
         for happened in self._happened.get(key, ()):
             happened.set()
 
@@ -59,12 +61,12 @@ class ChangeHub:
         """Notice, for as long as the context lasts, what changes in objects of these names."""
         names, happened = frozenset(keys), asyncio.Event()
         for key in names:
-            self._happened.setdefault(key, set()).add(happened)
+            self._happened.setdefault(key, {})[happened] = None
         try:
             yield SlotChange(happened, self._waiting, slot)
         finally:
             for key in names:
-                self._happened[key].discard(happened)
+                del self._happened[key][happened]
                 if not self._happened[key]:
                     del self._happened[key]
 
@@ -81,3 +83,7 @@ class SlotChanges:
     def of(self, keys: Iterable[ObjectKey]) -> AbstractContextManager[SlotChange]:
         """Notice, for as long as the context lasts, what changes in objects of these names."""
         return self._changes.of(keys, self._slot)
+
+    def changed(self, key: ObjectKey) -> None:
+        """Wake the binds that wait for this name."""
+        self._changes.changed(key)

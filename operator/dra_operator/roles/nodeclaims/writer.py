@@ -14,7 +14,8 @@ from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES, PODS
+from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES
 from dra_operator.pacing import Clock
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_scheduling.model.conditions import Condition
@@ -138,14 +139,8 @@ class StepWriter:
         before = self._blocked.get(uid)
         if before is not None and before.until > self._clock():
             return before
-        body: Json = {
-            "apiVersion": "policy/v1",
-            "kind": "Eviction",
-            "metadata": {"name": pod.key.name, "namespace": pod.key.namespace},
-            "deleteOptions": {"preconditions": {"uid": uid}},
-        }
         try:
-            await self._api.request("POST", PODS.object_path(pod.key, "eviction"), body)
+            await KubeEvictions(self._api).evict(pod)
         except (MissingError, ConflictError):
             # Gone, or another one of that name.
             pass
@@ -157,9 +152,8 @@ class StepWriter:
 
     async def end(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say; it has its own time to end."""
-        options: Json = {"preconditions": {"uid": pod.metadata.uid}}
         try:
-            await self._api.request("DELETE", PODS.object_path(pod.key), options)
+            await KubeEvictions(self._api).delete(pod)
         except (MissingError, ConflictError):
             return
 

@@ -1,26 +1,27 @@
 """Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
 
 import asyncio
-from collections.abc import Callable
-from itertools import count
+import uuid
+from collections.abc import Awaitable, Callable
+from functools import partial
 
 import msgspec
 
-from dra_kube.api import Api, Json
-from dra_kube.errors import ApiError, ConflictError, MissingError
-from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api_resources import BIND_REQUESTS
-from dra_operator.logs import Log, log
+from dra_binder.turns import Turns
+from dra_kube.api import Api
+from dra_kube.errors import ApiError
+from dra_operator.logs import log
+from dra_operator.roles.scheduler.stored_request import StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import InvalidObjectError, read_as, write, write_value
 
-WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2), at_once=(ConflictError, MissingError))
+WITHDRAW_AGAIN_SECONDS = 5.0
 
 _log = log("bindrequests")
 
@@ -30,6 +31,18 @@ class Reports(msgspec.Struct, frozen=True, kw_only=True):
 
     ended: Callable[[Pod, WriteResult], None]
     refused: Callable[[Pod, str], None]
+
+
+class _GroupWrites:
+    """The writes of one group so far. It `is_incomplete` once a member is certain to have no BindRequest."""
+
+    __slots__ = ("gang_id", "is_incomplete", "results", "size")
+
+    def __init__(self, size: int) -> None:
+        self.size = size
+        self.gang_id = uuid.uuid4().hex
+        self.results: list[tuple[Assignment, WriteResult]] = []
+        self.is_incomplete = False
 
 
 class BindRequestWriter:
@@ -43,35 +56,86 @@ class BindRequestWriter:
         self._reports = reports
         self._backoff_limit = backoff_limit
         self._may_write = may_write
-        self._waiting: asyncio.Queue[Assignment] = asyncio.Queue()
+        self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
+        # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
+        self._turns = Turns()
 
-    def submit(self, assignment: Assignment) -> None:
-        """Write the decision down soon."""
-        self._waiting.put_nowait(assignment)
+    def submit(self, group: BindGroup) -> None:
+        """Write the decisions down soon: all of them, or none stays."""
+        writes = _GroupWrites(len(group.members))
+        for member in group.members:
+            self._waiting.put_nowait(partial(self._write_member, member, writes))
+
+    def withdraw(self, promised: Assignment) -> None:
+        """Delete the pod's BindRequest soon, if it still holds the promise."""
+        self._waiting.put_nowait(partial(self._withdraw, promised))
 
     async def run(self) -> None:
         """Be one of the writers, until cancelled."""
         while True:
-            assignment = await self._waiting.get()
-            await self.write(assignment)
+            work = await self._waiting.get()
+            await work()
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
-        pod = assignment.pod
+        await self._write_member(assignment, _GroupWrites(1))
+
+    async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
+        stored = StoredRequest(self._api, assignment.pod.key)
+        try:
+            result = WriteResult.DROPPED if writes.is_incomplete else await self._put(assignment, writes, stored)
+        except BaseException:
+            self._reports.ended(assignment.pod, WriteResult.LOST)
+            raise
+        # A request in doubt may have completed the gang, which may be half bound by now. That is left to the binder.
+        writes.is_incomplete |= result is not WriteResult.DONE and not stored.is_in_doubt
+        writes.results.append((assignment, result))
+        if len(writes.results) == writes.size:
+            results = [await self._settle(*one, writes) for one in writes.results]
+            for (member, _), final in zip(writes.results, results, strict=True):
+                self._reports.ended(member.pod, final)
+
+    async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
+        pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id)
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
         try:
-            is_written = self._is_wanted(pod) and await self._insist(assignment, line)
+            async with self._turns.at(pod.key):
+                if not await stored.put(wanted, self._cache.get(BindRequest, pod.key), lambda: self._is_wanted(pod)):
+                    return WriteResult.DROPPED
         except ApiError as error:
             line.warning("could not write a BindRequest", error=str(error))
             self._reports.refused(pod, str(error))
-            self._reports.ended(pod, result_of(error))
-            return
-        except BaseException:
-            self._reports.ended(pod, WriteResult.LOST)
-            raise
-        if is_written:
-            line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
-        self._reports.ended(pod, WriteResult.DONE if is_written else WriteResult.DROPPED)
+            return result_of(error)
+        line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
+        return WriteResult.DONE
+
+    async def _settle(self, member: Assignment, result: WriteResult, writes: _GroupWrites) -> WriteResult:
+        """Delete a request of an incomplete gang. If that fails, the binder gives it up after a while."""
+        if result is not WriteResult.DONE or not writes.is_incomplete:
+            return result
+        await self._delete(
+            member.pod, lambda found: found.spec.gang is not None and found.spec.gang.id == writes.gang_id
+        )
+        return WriteResult.DROPPED
+
+    async def _withdraw(self, promised: Assignment) -> None:
+        def is_meant(found: BindRequest) -> bool:
+            return found.spec.promise is not None and promised.promise in {None, found.spec.promise}
+
+        if not await self._delete(promised.pod, is_meant):
+            asyncio.get_running_loop().call_later(WITHDRAW_AGAIN_SECONDS, self.withdraw, promised)
+
+    async def _delete(self, pod: Pod, is_meant: Callable[[BindRequest], bool]) -> bool:
+        """Return whether this replica has nothing left to delete."""
+        try:
+            async with self._turns.at(pod.key):
+                if self._may_write():
+                    stored = StoredRequest(self._api, pod.key)
+                    await stored.delete_if(lambda found: found.pod_uid == pod.metadata.uid and is_meant(found))
+        except ApiError as error:
+            _log.warning("could not delete a BindRequest", bindrequest=str(pod.key), error=str(error))
+            return False
+        return True
 
     def _is_wanted(self, pod: Pod) -> bool:
         """Whether the pod is still there to be bound, and this replica still the one to decide."""
@@ -83,69 +147,6 @@ class BindRequestWriter:
             and not current.metadata.is_deleting
             and not current.spec.node_name
         )
-
-    async def _insist(self, assignment: Assignment, line: Log) -> bool:
-        """Return whether a living BindRequest for the pod is there in the end.
-
-        After a conflict or an unclear answer the server's own object says what is to be done.
-        """
-        attempts = count()
-
-        async def attempt() -> bool:
-            if next(attempts) == 0:
-                return await self._write_over(self._cache.get(BindRequest, assignment.pod.key), assignment)
-            return self._is_wanted(assignment.pod) and await self._write_over(
-                await self._read(assignment.pod), assignment
-            )
-
-        def failed(error: ApiError, times: int) -> None:
-            line.debug("the BindRequest was not written", error=str(error), attempt=times)
-
-        return await retry(attempt, WRITES, asyncio.sleep, failed=failed)
-
-    async def _write_over(self, found: BindRequest | None, assignment: Assignment) -> bool:
-        wanted = bind_request(assignment, self._backoff_limit)
-        if found is not None and found.pod_uid != assignment.pod.metadata.uid:
-            await self._delete(found)
-            found = None
-        if found is None:
-            await self._api.request("POST", BIND_REQUESTS.collection_path(wanted.metadata.namespace), write(wanted))
-            return True
-        if found.metadata.is_deleting:
-            raise ConflictError("replace bindrequest", 409, reason="Conflict", message="it is being deleted")
-        if found.phase == FAILED:
-            await self._api.request("PUT", BIND_REQUESTS.object_path(found.key), _successor(found, wanted))
-        # Otherwise another replica was faster, or an earlier request of ours was applied without an answer.
-        return True
-
-    async def _read(self, pod: Pod) -> BindRequest | None:
-        try:
-            return read_as(BindRequest, await self._api.request("GET", BIND_REQUESTS.object_path(pod.key)))
-        except MissingError:
-            return None
-        except InvalidObjectError as error:
-            raise ApiError(f"use bindrequest {pod.key}", 0, reason="Invalid", message=str(error)) from error
-
-    async def _delete(self, found: BindRequest) -> None:
-        options: Json = {"preconditions": {"uid": found.metadata.uid}}
-        try:
-            await self._api.request("DELETE", BIND_REQUESTS.object_path(found.key), options)
-        except MissingError:
-            return
-
-
-def _successor(found: BindRequest, wanted: BindRequest) -> Json:
-    """Return the object with the new decision; what other people put on it stays.
-
-    The status of a failure counts until the generation changes, which it would not if only the same were decided again.
-    """
-    spec = msgspec.structs.replace(wanted.spec, decision=found.spec.decision + 1)
-    metadata = msgspec.structs.replace(
-        found.metadata,
-        labels={**found.metadata.labels, **wanted.metadata.labels},
-        owner_references=wanted.metadata.owner_references,
-    )
-    return {**write(wanted), "metadata": write_value(metadata), "spec": write_value(spec)}
 
 
 def _devices(assignment: Assignment) -> list[str]:

@@ -1,4 +1,4 @@
-"""What people read on a pending pod: its `PodScheduled` condition, and an Event now and then.
+"""What people read on a pending pod: its `PodScheduled` condition, `nominatedNodeName`, and an Event now and then.
 
 The newest message of a pod is written when its pause is over, so that a pod whose message changes all the time costs a
 write now and then. What the pod says already is not written again, and what is likely to pass in a moment, such as the
@@ -46,6 +46,7 @@ class _Told:
         "events",
         "has_event_to_come",
         "message",
+        "node",
         "nominated",
         "pod",
         "reason",
@@ -56,7 +57,7 @@ class _Told:
 
     def __init__(self, pod: Pod) -> None:
         self.pod = pod
-        self.reason = self.message = self.summary = self.nominated = ""
+        self.reason = self.message = self.summary = self.nominated = self.node = ""
         self.writes = 0
         self.write_after = 0.0
         self.events = 0
@@ -98,7 +99,7 @@ class PodStatusWriter:
             self._event(told, FAILED_SCHEDULING)
 
     def _nominated(self, outcome: Nominated) -> None:
-        told = self._tell(outcome.pod, UNSCHEDULABLE, outcome.message, summary=NOMINATED)
+        told = self._tell(outcome.pod, UNSCHEDULABLE, outcome.message, summary=NOMINATED, node=outcome.node)
         # What the condition says already, an earlier process has told.
         if outcome.message != told.nominated and not self._says_so(told):
             self._recorder.tell(
@@ -156,7 +157,9 @@ class PodStatusWriter:
             except TimeoutError:
                 pass
 
-    def _tell(self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0) -> _Told:
+    def _tell(
+        self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0, node: str = ""
+    ) -> _Told:
         uid = pod.metadata.uid
         told = self._told.get(uid)
         if told is None:
@@ -167,6 +170,10 @@ class PodStatusWriter:
         PENDING.labels(summary).inc()
         told.pod, told.reason, told.message, told.summary = pod, reason, message, summary
         told.has_event_to_come = False
+        if node != told.node:
+            # Autoscalers read the nomination, so it does not wait for the pause of the messages.
+            told.node, told.write_after = node, self._clock()
+            self._queued.discard(uid)
         self._enqueue(told)
         return told
 
@@ -202,7 +209,10 @@ class PodStatusWriter:
         present = self._present(told)
         if present is None or (present.status, present.reason) != ("False", told.reason):
             return False
-        return told.reason == GATED or present.message == told.message
+        return told.reason == GATED or (present.message == told.message and self._shows_node(told))
+
+    def _shows_node(self, told: _Told) -> bool:
+        return (self._cached(told) or told.pod).status.nominated_node_name == told.node
 
     async def _write(self, told: _Told) -> None:
         cached = self._cached(told)
@@ -215,15 +225,7 @@ class PodStatusWriter:
         told.writes += 1
         told.write_after = now + CONDITION_PAUSES.pause(told.writes)
         meta = told.pod.metadata
-        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": told.reason, "message": told.message}
-        before = self._present(told)
-        if before is None or before.status != "False":
-            condition["lastTransitionTime"] = timestamp()
-        # The uid makes the server refuse the patch for another pod of that name.
-        body: Json = {"metadata": {"uid": meta.uid}, "status": {"conditions": [condition]}}
-        if cached is not None:
-            # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
-            body["metadata"]["resourceVersion"] = cached.metadata.resource_version
+        body = self._patch(told, cached)
         try:
             await self._api.request(
                 "PATCH", PODS.object_path(told.pod.key, "status"), body, content_type=STRATEGIC_PATCH
@@ -239,3 +241,17 @@ class PodStatusWriter:
         if self._cached(told) is None:
             # Nobody will tell when a pod goes that could not be read.
             self.forget(meta.uid)
+
+    def _patch(self, told: _Told, cached: Pod | None) -> Json:
+        condition: Json = {"type": POD_SCHEDULED, "status": "False", "reason": told.reason, "message": told.message}
+        before = self._present(told)
+        if before is None or before.status != "False":
+            condition["lastTransitionTime"] = timestamp()
+        # The uid makes the server refuse the patch for another pod of that name.
+        body: Json = {"metadata": {"uid": told.pod.metadata.uid}, "status": {"conditions": [condition]}}
+        if cached is not None:
+            # A patch that the pod's Binding overtakes would mark a bound pod as not scheduled.
+            body["metadata"]["resourceVersion"] = cached.metadata.resource_version
+        if not self._shows_node(told):
+            body["status"]["nominatedNodeName"] = told.node or None
+        return body

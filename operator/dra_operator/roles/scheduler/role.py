@@ -190,12 +190,13 @@ class SchedulerRole:
     def _decided(self, decisions: Decisions) -> None:
         for outcome in decisions.outcomes:
             self._status.decided(outcome)
-        for group in decisions.bind_groups:
-            for assignment in group.members:
-                if self._plain.takes(group):
-                    self._plain.submit(assignment, partial(self._leads_in, self._deciding))
-                else:
-                    self._writer.submit(assignment)
+        for promised in decisions.withdrawn_promises:
+            self._writer.withdraw(promised)
+        for group in (*decisions.bind_groups, *decisions.promises):
+            if self._plain.takes(group):
+                self._plain.submit(group.members[0], partial(self._leads_in, self._deciding))
+            else:
+                self._writer.submit(group)
         for order in decisions.node_claims:
             self._orders.submit(order)
         for claim in decisions.withdrawn:

@@ -79,3 +79,13 @@ async def test_what_an_earlier_process_told_is_not_told_again(world: World) -> N
     await world.decide(nominated("n-1"))
 
     assert (world.events(), world.conditions()) == ([], [])
+
+
+async def test_a_nominated_node_is_written_and_cleared_without_a_pause(world: World) -> None:
+    for node in ("", "n1", ""):
+        world.status.decided(msgspec.structs.replace(nominated("n-1"), node=node))
+        await run_briefly(world.status.run())
+        world.show(msgspec.structs.replace(pod("p"), status=Status(nominated_node_name=node)))
+
+    written = [body["status"].get("nominatedNodeName", "untouched") for _, _, body in world.api.calls]
+    assert written == ["untouched", "n1", None]

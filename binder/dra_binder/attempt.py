@@ -1,0 +1,169 @@
+"""One attempt to bind a pod: claims, volumes, their readiness, the barrier of its gang, and the Binding."""
+
+import math
+
+from dra_binder.allocations import has_binding_conditions
+from dra_binder.barrier import RECHECK_SECONDS, Member
+from dra_binder.conflicts import find_conflict
+from dra_binder.plan import Bound, Plan, make_plan
+from dra_binder.prechecks import is_contended, is_written, refusal
+from dra_binder.preparation import NotReady, check_readiness, combine, latest, seconds_between
+from dra_binder.progress import Progress
+from dra_binder.steps import (
+    bind,
+    read_claims,
+    reserve_regular,
+    reserve_special,
+    settle,
+    show_in_pod,
+    show_taken_of_node,
+)
+from dra_binder.stops import GiveUp, Stop
+from dra_binder.turns import Turns
+from dra_binder.volume_steps import check_volumes, volume_readiness, write_volumes
+from dra_scheduling.model.bindrequests import PENDING, PREPARED
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+WAITING_FOR_GANG = "waiting for the other members of the gang"
+
+
+class BindAttempt:
+    """Adds what is missing of a bind. Undoes nothing."""
+
+    __slots__ = ("has_waited", "ports", "progress", "request", "turns")
+
+    def __init__(self, progress: Progress, turns: Turns) -> None:
+        self.progress = progress
+        self.ports = progress.ports
+        self.request = progress.request
+        self.turns = turns
+        self.has_waited = False
+
+    async def run(self) -> Bound | Stop:
+        """Return that the pod is bound, or why it is not. Raises `ApiError`."""
+        pod = await self.progress.waiting_pod()
+        if not isinstance(pod, Pod):
+            return pod
+        plan = make_plan(self.request, pod)
+        if not isinstance(plan, Plan):
+            return plan
+        return (
+            await self._write_claims(plan)
+            or await settle(self.ports, self.progress.claims, self.progress.settings)
+            or await self._write_volumes(plan)
+            or await self._until_ready(plan)
+            or await self._until_gang_is_prepared(plan)
+            or await bind(self.ports, self.request, plan)
+        )
+
+    async def _write_volumes(self, plan: Plan) -> Bound | Stop | None:
+        """Write the volumes, which may be irreversible, if the pod still wants them now that its devices are safe."""
+        # A bind that was waiting before a restart has written them. What is missing now was removed on purpose.
+        if not self.request.spec.volume_bindings or self.progress.waits_for:
+            return None
+        pod = await self.progress.waiting_pod()
+        return await write_volumes(self.ports, plan) if isinstance(pod, Pod) else pod
+
+    async def _until_ready(self, plan: Plan) -> Bound | Stop | None:
+        """Wait until all devices are ready and all volumes bound, without keeping others from being bound."""
+        if not plan.volumes and not any(
+            has_binding_conditions(claim.status.allocation) for claim in self.progress.claims
+        ):
+            return None
+        progress = self.progress
+        progress.since = progress.since or self.ports.clock.now()
+        stop = await progress.wait_while(lambda: self._seconds_until_ready(plan), self._keys(plan))
+        if stop is None and self.has_waited:
+            return await settle(self.ports, progress.claims, progress.settings)
+        return stop
+
+    async def _seconds_until_ready(self, plan: Plan) -> float | GiveUp | None:
+        verdict = await self._readiness(plan)
+        if not isinstance(verdict, NotReady):
+            return verdict
+        self.has_waited = True
+        await self._tell_waiting(verdict)
+        return math.inf if verdict.seconds is None else verdict.seconds
+
+    async def _until_gang_is_prepared(self, plan: Plan) -> Bound | Stop | None:
+        progress, member = self.progress, self.progress.member
+        if member is None or member.size == 1 or member.is_committed:
+            return None
+        progress.since = progress.since or self.ports.clock.now()
+        if progress.waits_for != WAITING_FOR_GANG:
+            await progress.write_status(PREPARED, WAITING_FOR_GANG)
+            progress.waits_for = WAITING_FOR_GANG
+        return await progress.wait_while(lambda: self._seconds_at_barrier(plan, member), self._keys(plan))
+
+    async def _seconds_at_barrier(self, plan: Plan, member: Member) -> float | GiveUp | None:
+        """The wait ends because every other member has its own limits. What was prepared must hold meanwhile."""
+        lost = await self._readiness(plan)
+        if lost is not None:
+            return lost if isinstance(lost, GiveUp) else GiveUp(f"no longer prepared: {lost.reason}")
+        conflict = find_conflict(self.progress.claims, self.ports.view, self.progress.settings.scheduler_names)
+        if conflict is not None and conflict.is_lost:
+            return GiveUp(f"{conflict}, which has precedence")
+        return None if member.arrive() else RECHECK_SECONDS
+
+    def _keys(self, plan: Plan) -> set[ObjectKey]:
+        return plan.volume_keys | {claim.key for claim in self.progress.claims}
+
+    async def _readiness(self, plan: Plan) -> NotReady | GiveUp | None:
+        claims = latest(self.progress.claims, self.ports.view, plan.consumer_of)
+        if isinstance(claims, GiveUp):
+            return claims
+        if self.ports.view.node(plan.node) is None:
+            return GiveUp(f"node {plan.node} does not exist any more")
+        now, timeout = self.ports.clock.now(), self.progress.settings.binding_timeout_seconds
+        volumes = await volume_readiness(self.ports, plan, seconds_between(self.progress.since, now), timeout)
+        return combine(check_readiness(claims, now, timeout), volumes)
+
+    async def _tell_waiting(self, wait: NotReady) -> None:
+        """Say in the BindRequest what is waited for, once for each reason, and on the pod once for all."""
+        reason = wait.reason
+        if reason == self.progress.waits_for:
+            return
+        self.progress.log.info("the bind waits", reason=reason)
+        if not self.progress.waits_for and self.progress.pod is not None:
+            self.ports.report.waiting(self.request, self.progress.pod, reason, wait.cause)
+        self.progress.waits_for = reason
+        await self.progress.record(reason, PENDING)
+
+    async def _write_claims(self, plan: Plan) -> Bound | Stop | None:
+        ports = self.ports
+        known = await self._read_claims(plan)
+        if isinstance(known, dict) and is_contended(plan, known, ports.view):
+            # kube-scheduler remembers a device once, however many claims hold it: when one of two claims lets go, it
+            # gives the device out again. So what it has decided already shall be seen before anything is written.
+            await ports.clock.sleep(self.progress.settings.stand_back_seconds)
+            known = await self._read_claims(plan)
+        if not isinstance(known, dict):
+            return known
+        if self.progress.waits_for and not is_written(plan, known, ports.view):
+            # An undo that was cut off: to begin anew would give the same device as much time once more.
+            return GiveUp(f"given back while {self.progress.waits_for}")
+        special = await reserve_special(ports, plan)
+        if special is not None and not isinstance(special, ResourceClaim):
+            return special
+        written = [special] if special is not None else []
+        for regular in plan.regular:
+            async with self.turns.at(regular.key):
+                claim = await reserve_regular(ports, plan, regular, known[regular.key])
+            if not isinstance(claim, ResourceClaim):
+                return claim
+            written.append(claim)
+        self.progress.claims = tuple(written)
+        if special is not None:
+            stopped = await show_in_pod(ports, self.request, plan, special)
+            if stopped is not None:
+                return stopped
+        return await show_taken_of_node(ports, self.request, plan, special)
+
+    async def _read_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Stop:
+        """Return the regular claims by key if the plan may be carried out on them."""
+        known = await read_claims(self.ports, plan)
+        if isinstance(known, GiveUp):
+            return known
+        return refusal(self.request, plan, known, self.ports.view) or await check_volumes(self.ports, plan) or known

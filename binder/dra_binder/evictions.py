@@ -1,0 +1,114 @@
+"""Evicts the victims of a promise. Nobody is evicted before a dry run has passed for all victims of the whole gang."""
+
+from collections.abc import Awaitable, Callable
+
+import msgspec
+
+from dra_binder.barrier import RECHECK_SECONDS
+from dra_binder.plan import Bound
+from dra_binder.preparation import in_short, seconds_between
+from dra_binder.progress import Progress
+from dra_binder.steps import read_pod
+from dra_binder.stops import GiveUp, Retry, Stop
+from dra_kube.errors import BudgetError, ConflictError, MissingError, UnclearError
+from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
+from dra_scheduling.model.pods import Pod
+
+
+class Evicted(msgspec.Struct, frozen=True):
+    """All victims are terminating or gone. The next step is the scheduler's."""
+
+
+class EvictionAttempt:
+    """Evicts the victims that still run, one after the other; the first refusal stops the rest."""
+
+    __slots__ = ("_ports", "_progress", "_promise")
+
+    def __init__(self, progress: Progress, promise: BindPromise) -> None:
+        self._progress = progress
+        self._ports = progress.ports
+        self._promise = promise
+
+    async def run(self) -> Evicted | Bound | Stop:
+        """Return that all victims are evicted, or why they are not. Raises `ApiError`."""
+        if self._progress.request.phase == PENDING:
+            return Evicted()
+        stop = (
+            await self._for_each_victim(self._dry_run)
+            or await self._progress.wait_while(self._seconds_at_barrier)
+            or await self._for_each_victim(self._evict)
+        )
+        if stop is not None:
+            return stop
+        names = in_short([str(victim.key) for victim in self._promise.victims])
+        self._progress.since = self._ports.clock.now()
+        await self._progress.write_status(PENDING, f"waiting for victims to terminate: {names or 'those of the gang'}")
+        return Evicted()
+
+    async def _seconds_at_barrier(self) -> float | None:
+        member = self._progress.member
+        if member is not None:
+            if not member.arrive():
+                return RECHECK_SECONDS
+            member.commit()
+        return None
+
+    async def _for_each_victim(self, action: Callable[[Victim, Pod], Awaitable[None]]) -> Bound | Stop | None:
+        for victim in self._promise.victims:
+            pod = await self._find(victim)
+            if pod is None or not _is_running(pod):
+                continue
+            stop = await self._void()
+            if stop is not None:
+                return stop
+            try:
+                await action(victim, pod)
+            except BudgetError as error:
+                return GiveUp(f"a PodDisruptionBudget does not allow the eviction of {victim.key}: {error.message}")
+            except (MissingError, ConflictError):
+                if _is_running(await self._read(victim)):
+                    raise
+        return None
+
+    async def _void(self) -> Bound | Stop | None:
+        """Return why another eviction would be in vain."""
+        progress = self._progress
+        pod = await progress.waiting_pod()
+        if not isinstance(pod, Pod):
+            return pod
+        if progress.member is not None and progress.member.barrier.failure:
+            return GiveUp(f"the gang failed: {progress.member.barrier.failure}")
+        if self._promise.expires and seconds_between(self._promise.expires, self._ports.clock.now()) >= 0:
+            return GiveUp(f"the promise expired at {self._promise.expires}")
+        node = progress.request.spec.selected_node
+        return Retry(f"node {node} does not exist") if self._ports.view.node(node) is None else None
+
+    async def _dry_run(self, victim: Victim, pod: Pod) -> None:
+        if not victim.violates_budget:
+            await self._ports.evictions.dry_run(pod)
+
+    async def _evict(self, victim: Victim, pod: Pod) -> None:
+        progress = self._progress
+        try:
+            await self._ports.evictions.evict(pod)
+        except (BudgetError, UnclearError) as error:
+            # The server answers with 500 for a pod that two budgets protect.
+            if victim.violates_budget:
+                await self._ports.evictions.delete(pod)
+            elif isinstance(error, BudgetError) or _is_running(await self._read(victim)):
+                raise
+        progress.log.info("evicted", victim=str(victim.key), reason=self._promise.reason)
+        if progress.pod is not None:
+            self._ports.report.evicted(progress.request, progress.pod, pod, self._promise.reason)
+
+    async def _find(self, victim: Victim) -> Pod | None:
+        pod = self._ports.view.pod(victim.key)
+        return pod if pod is not None and pod.metadata.uid == victim.uid else await self._read(victim)
+
+    async def _read(self, victim: Victim) -> Pod | None:
+        pod = await read_pod(self._ports.pods, victim.key)
+        return pod if pod is not None and pod.metadata.uid == victim.uid else None
+
+
+def _is_running(pod: Pod | None) -> bool:
+    return pod is not None and not pod.metadata.is_deleting and not pod.is_finished

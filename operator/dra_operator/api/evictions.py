@@ -1,0 +1,39 @@
+"""Ends pods through the Eviction API, or by deletion. Never another pod of the same name."""
+
+from dra_kube.api import Api, Json
+from dra_operator.api_resources import PODS
+from dra_scheduling.model.pods import Pod
+
+
+class KubeEvictions:
+    """`dra_binder.ports.Evictions`. All methods raise `ApiError`."""
+
+    __slots__ = ("_api",)
+
+    def __init__(self, api: Api) -> None:
+        self._api = api
+
+    async def dry_run(self, pod: Pod) -> None:
+        """Raise what `evict` would raise, and change nothing."""
+        await self._post(pod, "?dryRun=All")
+
+    async def evict(self, pod: Pod) -> None:
+        """Evict the pod. Raises `BudgetError` if a PodDisruptionBudget forbids that."""
+        await self._post(pod, "")
+
+    async def delete(self, pod: Pod) -> None:
+        """Delete the pod, whatever budgets say; it has its grace period."""
+        await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod))
+
+    async def _post(self, pod: Pod, query: str) -> None:
+        body: Json = {
+            "apiVersion": "policy/v1",
+            "kind": "Eviction",
+            "metadata": {"name": pod.key.name, "namespace": pod.key.namespace},
+            "deleteOptions": _only(pod),
+        }
+        await self._api.request("POST", PODS.object_path(pod.key, "eviction") + query, body)
+
+
+def _only(pod: Pod) -> Json:
+    return {"preconditions": {"uid": pod.metadata.uid}}

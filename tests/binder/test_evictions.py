@@ -1,0 +1,126 @@
+"""A promise evicts its victims, nobody else, and nobody in vain where that can be known."""
+
+from collections.abc import Callable
+
+import pytest
+from msgspec.structs import replace
+
+from dra_binding.faults import TRANSIENT_FAULTS, Fault, FaultRule
+from dra_binding.gang_world import GangWorld
+from dra_binding.world import NAMESPACE, NODE
+from dra_scheduling.model.bindrequests import FAILED, PENDING, RECLAIM, BindGang, BindPromise, BindRequest, Victim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node
+
+DRY_RUN, EVICTION, STATUS = "dry-run pods/eviction", "create pods/eviction", "patch bindrequests/status"
+
+
+def promise(*victims: Victim) -> BindPromise:
+    return BindPromise(reason=RECLAIM, victims=victims, expires="2026-01-01T00:02:00Z")
+
+
+def gang_world(*rules: FaultRule, allowed: int = 9, lag: float = 0.0) -> GangWorld:
+    """Member a evicts w, b nobody, and c evicts x, y (which share a budget) and z."""
+    world = GangWorld(*rules, lag=lag)
+    world.server.budgets["web"] = allowed
+    for name, names in {"a": "w", "b": "", "c": "xyz"}.items():
+        victims = (world.add_victim(one, "web" if one in "xy" else "") for one in names)
+        world.add_member(name, BindGang("gang", 3), promise=promise(*victims))
+    return world
+
+
+def test_a_promise_evicts_after_all_dry_runs_and_binds_nothing() -> None:
+    world = gang_world()
+
+    world.finish()
+    world.finish()
+
+    assert [verb for verb in world.verbs() if verb != STATUS] == [DRY_RUN] * 4 + [EVICTION] * 4
+    assert (world.phases(), world.verbs().count(STATUS)) == ({PENDING}, 3)
+    assert world.reason("a") == "waiting for victims to terminate: default/w"
+
+
+@pytest.mark.parametrize("fault", [Fault.CRASH_BEFORE, Fault.CRASH_AFTER, *TRANSIENT_FAULTS])
+def test_all_victims_go_whatever_happens_to_a_write(fault: Fault) -> None:
+    calm = gang_world()
+    calm.finish()
+    for write in range(1, len(calm.server.writes) + 1):
+        world = gang_world(FaultRule(fault=fault, write=write), allowed=2)
+
+        world.finish()
+
+        assert (world.terminating(), world.phases(), world.held()) == ("wxyz", {PENDING}, []), world.server.writes
+        assert len(world.report.events) == 4 or fault is Fault.CRASH_AFTER
+
+
+@pytest.mark.parametrize(("allowed", "evicted", "protected"), [(0, "", "x"), (1, "wx", "y")])
+def test_the_first_refusal_of_a_budget_stops_the_rest(allowed: int, evicted: str, protected: str) -> None:
+    world = gang_world(allowed=allowed)
+
+    world.finish()
+
+    assert world.terminating() == evicted
+    assert f"a PodDisruptionBudget does not allow the eviction of default/{protected}" in world.reason("c")
+
+
+def test_a_refusal_stops_the_evictions_of_other_members() -> None:
+    world = gang_world(FaultRule(fault=Fault.THROTTLED, action=f"{EVICTION} default/w"), allowed=1)
+
+    world.finish()
+
+    assert world.terminating() == "x"
+
+
+def test_an_incomplete_gang_evicts_nobody() -> None:
+    world = gang_world()
+    world.server.remove(BindRequest, ObjectKey(NAMESPACE, "b"))
+
+    world.finish()
+
+    assert (world.terminating(), world.phases()) == ("", {FAILED})
+
+
+def test_a_victim_that_may_violate_its_budget_is_deleted_only_if_it_has_to_be() -> None:
+    world = GangWorld()
+    world.server.budgets["web"] = 1
+    victims = (replace(world.add_victim(name, "web"), violates_budget=True) for name in "xy")
+    world.add_member("a", None, promise=promise(*victims))
+
+    world.finish()
+
+    assert (world.terminating(), world.verbs()) == ("xy", [EVICTION, EVICTION, "delete pods", STATUS])
+
+
+@pytest.mark.parametrize("lag", [0.0, 5.0])
+def test_victims_that_are_gone_or_replaced_are_skipped(lag: float) -> None:
+    world = gang_world(lag=lag)
+
+    def leave(write: int) -> None:
+        if write == 1:
+            world.delete_pod("y")
+            world.server.put(replace(world.pod("z"), metadata=replace(world.pod("z").metadata, uid="another")))
+
+    world.server.after_write = leave
+    world.finish()
+
+    assert (world.terminating(), world.phases()) == ("wx", {PENDING})
+
+
+VOIDS: dict[str, Callable[[GangWorld], None]] = {
+    "withdrawn": lambda world: world.server.remove(BindRequest, ObjectKey(NAMESPACE, "a")),
+    "pod deleted": lambda world: world.delete_pod("a"),
+    "pod bound elsewhere": lambda world: world.bind_pod("a", "n2"),
+    "node deleted": lambda world: world.server.remove(Node, ObjectKey("", NODE)),
+    "expired": lambda world: setattr(world.server.clock, "seconds", 120.0),
+}
+
+
+@pytest.mark.parametrize("void", VOIDS)
+def test_a_promise_that_becomes_void_evicts_nobody_else(void: str) -> None:
+    world = GangWorld()
+    world.add_member("a", None, promise=promise(*map(world.add_victim, "xy")))
+    world.server.after_write = lambda _: VOIDS[void](world) if world.verbs()[-1] == EVICTION else None
+
+    world.finish()
+
+    assert world.terminating() == "x"
