@@ -13,6 +13,7 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode
 
@@ -27,6 +28,8 @@ VOLUME_CLAIMS = BY_KIND[PersistentVolumeClaim]
 CSI_NODES = BY_KIND[CSINode]
 SLICES = BY_KIND[ResourceSlice]
 BIND_REQUESTS = BY_KIND[BindRequest]
+QUEUES = BY_KIND[Queue]
+QUEUE_USAGES = BY_KIND[QueueUsage]
 NODE_POOLS = BY_KIND[NodePool]
 NODE_CLAIMS = BY_KIND[NodeClaim]
 INSTANCE_TYPES = BY_KIND[InstanceType]

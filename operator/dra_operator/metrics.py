@@ -52,6 +52,14 @@ DEVICES = _gauge(
     "decisions and force-deleted pods in cool-down count, too.",
     "state",
 )
+QUEUE_QUOTA = _gauge(
+    "queue_quota", "Quota of a Queue in cores, bytes or devices; +Inf if unlimited.", "queue", "resource"
+)
+QUEUE_FAIR_SHARE = _gauge("queue_fair_share", "Fair share of a Queue.", "queue", "resource")
+QUEUE_CHARGED = _gauge("queue_charged", "What a Queue and its descendants hold.", "queue", "resource")
+QUEUE_REQUESTED = _gauge(
+    "queue_requested", "What the running and pending pods of a Queue ask for.", "queue", "resource"
+)
 BINDS = _counter("binds", "Binds, with or without a BindRequest, by result.", "result")
 BINDING = _gauge("binding_pods", "BindRequests that are being carried out.")
 BIND_SECONDS = _histogram(

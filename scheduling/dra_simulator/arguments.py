@@ -35,7 +35,7 @@ examples:
 
 exit codes: 0 every decision is the same; 1 a decision differs; 2 a file cannot be used
 """
-LATER = ("evict", "queues")
+LATER = ("evict",)
 """Words of parts that are not built yet: they are not in the help, and end with 2."""
 
 
@@ -141,12 +141,40 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
     claims = commands.add_parser("claims", help="list the cluster's claims and what they have", epilog=LIVE_EPILOG)
     dump = commands.add_parser("dump", help="print everything a cycle sees, for dra simulate", epilog=LIVE_EPILOG)
-    queues = commands.add_parser("queues", epilog=LIVE_EPILOG)
+    queues = _add_queues(commands)
     nodeclaims = commands.add_parser(
         "nodeclaims", help="list NodeClaims with what each waits for, or tell all about one", epilog=LIVE_EPILOG
     )
     nodeclaims.add_argument("name", metavar="NAME", nargs="?", help="tell which of its instance types serve its pods")
-    nodeclaims.add_argument(
+    _add_files(nodeclaims)
+    nodeclaims.add_argument("-n", "--namespace", help="list only those that a pod of this namespace waits for")
+    _add_gates(nodeclaims)
+    _add_now(nodeclaims, "now; for files that of the dump, or else just after the last object was created")
+    _add_output(nodeclaims)
+    for command in (explain, devices, claims):
+        _add_output(command)
+        command.add_argument("-n", "--namespace", help="the namespace to look at")
+    dump.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
+    for command in (explain, devices, claims, dump, queues, nodeclaims):
+        command.add_argument("--context", help="the context of the kubeconfig (default: the current one)")
+
+
+def _add_queues(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> argparse.ArgumentParser:
+    queues = commands.add_parser(
+        "queues", help="show the tree of queues: quota, fair share, charges, and who waits", epilog=LIVE_EPILOG
+    )
+    queues.add_argument("name", metavar="NAME", nargs="?", help="show only this queue and its descendants")
+    _add_files(queues)
+    queues.add_argument("-n", "--namespace", help="list only the waiting jobs of this namespace")
+    queues.set_defaults(now=None)
+    _add_gates(queues)
+    _add_scheduler_names(queues)
+    _add_output(queues)
+    return queues
+
+
+def _add_files(command: argparse.ArgumentParser) -> None:
+    command.add_argument(
         "-f",
         "--file",
         dest="paths",
@@ -155,16 +183,6 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
         default=[],
         help="read files, folders or standard input (-) in place of a cluster (may be repeated)",
     )
-    nodeclaims.add_argument("-n", "--namespace", help="list only those that a pod of this namespace waits for")
-    _add_gates(nodeclaims)
-    _add_now(nodeclaims, "now; for files that of the dump, or else just after the last object was created")
-    _add_output(nodeclaims)
-    for command in (explain, devices, claims, queues):
-        _add_output(command)
-        command.add_argument("-n", "--namespace", help="the namespace to look at")
-    dump.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
-    for command in (explain, devices, claims, dump, queues, nodeclaims):
-        command.add_argument("--context", help="the context of the kubeconfig (default: the current one)")
 
 
 def _add_input(command: argparse.ArgumentParser) -> None:

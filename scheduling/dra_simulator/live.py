@@ -17,13 +17,15 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, write
 from dra_simulator.access import LiveCluster
 from dra_simulator.arguments import topology_args_of
+from dra_simulator.complete import complete
 from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import explain_with_supply
 from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
 from dra_simulator.launch.nodeclaim_progress import time_now
-from dra_simulator.load import DUMPED_AT
+from dra_simulator.load import DUMPED_AT, load
 from dra_simulator.output import Table, emit
+from dra_simulator.problems import InputProblem
 
 DONE = 0
 Record = dict[str, str | list[str]]
@@ -46,6 +48,14 @@ def run_explain(arguments: argparse.Namespace) -> int:
     explanation = explain_with_supply(cluster, pod, time_now())
     emit(explanation_as_json(explanation), explanation_blocks(explanation), arguments.output, sys.stdout)
     return DONE
+
+
+def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
+    """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
+    if not arguments.paths:
+        return everything(LiveCluster(arguments.context)), arguments.now or time_now(), ()
+    world = complete(load(arguments.paths), now=arguments.now)
+    return world.objects, world.now, world.problems
 
 
 def run_devices(arguments: argparse.Namespace) -> int:

@@ -15,9 +15,6 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
 from dra_scheduling.provisioning.pending_pod import ask
-from dra_scheduling.wire import KubernetesObject
-from dra_simulator.access import LiveCluster
-from dra_simulator.complete import complete
 from dra_simulator.explain.explain_json import group_in_plain_values
 from dra_simulator.launch.host_tables import SERVES, called, price_text, reasons_text, types_of
 from dra_simulator.launch.host_views import Surveyor, TypeGroup, grouped
@@ -25,11 +22,9 @@ from dra_simulator.launch.nodeclaim_progress import (
     NodeClaimProgress,
     NodeClaimSurroundings,
     nodeclaim_progress,
-    time_now,
 )
 from dra_simulator.launch.simulated_provider import Catalogue
-from dra_simulator.live import everything
-from dra_simulator.load import load
+from dra_simulator.live import objects_of
 from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
 
@@ -48,7 +43,7 @@ class Fate(msgspec.Struct, frozen=True, kw_only=True):
 
 def run_nodeclaims(arguments: argparse.Namespace) -> int:
     """List NodeClaims, or tell all about one. Raises `UnusableInputError`."""
-    objects, now, problems = _input(arguments)
+    objects, now, problems = objects_of(arguments)
     cluster = Cluster(features=arguments.features)
     slices = NodeSlices()
     for value in objects:
@@ -71,14 +66,6 @@ def run_nodeclaims(arguments: argparse.Namespace) -> int:
     if problems:
         raise UnusableInputError(*problems)
     return DONE
-
-
-def _input(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
-    """Return the objects, the time, and what cannot be used of files."""
-    if not arguments.paths:
-        return everything(LiveCluster(arguments.context)), arguments.now or time_now(), ()
-    world = complete(load(arguments.paths), now=arguments.now)
-    return world.objects, world.now, world.problems
 
 
 def _called(name: str, cluster: Cluster, problems: Iterable[InputProblem]) -> NodeClaim:

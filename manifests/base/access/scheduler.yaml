@@ -76,6 +76,13 @@ rules:
   - apiGroups: [karpenter.sh]
     resources: [nodepools/finalizers]
     verbs: [update]
+  # Figures of queues and their past usage. It cannot change a quota.
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues/status]
+    verbs: [update]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages/status]
+    verbs: [update]
   # The condition PodScheduled.
   - apiGroups: [""]
     resources: [pods/status]

@@ -16,6 +16,8 @@ from dra_operator.api_resources import (
     NODE_POOLS,
     NODES,
     PODS,
+    QUEUE_USAGES,
+    QUEUES,
     SLICES,
     VOLUME_CLAIMS,
     VOLUMES,
@@ -78,6 +80,7 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
 def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Permission]:
     wanted = [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
     wanted.append(_on(PODS, "patch", "status"))
+    wanted += [_on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES) if resource in watched]
     if settings.bind_requests is BindRequestsMode.DEVICES:
         wanted += [_on(PODS, "get"), _on(PODS, "create", "binding")]
     if settings.nodeclaims is NodeClaimsMode.OWN and NODE_CLAIMS in watched:

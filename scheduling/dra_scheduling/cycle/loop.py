@@ -4,6 +4,7 @@ from typing import Protocol
 
 import msgspec
 
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import Event
 
@@ -33,6 +34,10 @@ class SchedulingLoop(Protocol):
 
     def next_time(self) -> float | None:
         """Return when there is something to decide if nothing happens, None for never."""
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster as the loop sees it, to be read only, and not while the loop `is_busy`."""
 
     @property
     def is_busy(self) -> bool:

@@ -80,6 +80,7 @@ class RecordedScheduler:
 
     def __init__(self, scheduler: Scheduler, deadlines: RecordedDeadlines, sink: Sink) -> None:
         self._scheduler = scheduler
+        self.cluster = scheduler.cluster
         self._deadlines = deadlines
         self._sink = sink
         self._objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}

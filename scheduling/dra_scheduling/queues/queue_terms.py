@@ -39,6 +39,9 @@ class QueueProblem(msgspec.Struct, frozen=True):
     path: str
     message: str
 
+    def __str__(self) -> str:
+        return f"{self.path.removeprefix('$.')}: {self.message}"
+
 
 class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that decisions read of a Queue. Runtimes are seconds, None where they are inherited."""

@@ -145,7 +145,7 @@ class QueueTree:
             return _refusal("QueueDoesNotExist", f"queue {queue} does not exist: {advice}")
         for name in self.path(queue):
             for error in self.errors(name):
-                return _refusal("QueueInvalid", f"queue {name} is invalid: {error.path[2:]}: {error.message}")
+                return _refusal("QueueInvalid", f"queue {name} is invalid: {error}")
         if children := self.children(queue):
             names = in_short(children, SHOWN_NAMES)
             return _refusal("QueueNotLeaf", f"queue {queue} has child queues ({names}): pods run in leaf queues only")

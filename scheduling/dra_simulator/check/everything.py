@@ -24,6 +24,7 @@ from dra_simulator.check.fitting import Fitting
 from dra_simulator.check.offer import OfferedDevices
 from dra_simulator.check.pods import CONTAINERS, Surroundings, pod_remarks
 from dra_simulator.check.pools import pool_remarks
+from dra_simulator.check.queue_objects import QueueChecks
 from dra_simulator.check.requests import Input, claim_remarks
 from dra_simulator.check.slices import slice_remarks
 from dra_simulator.check.storage_objects import StorageChecks
@@ -88,6 +89,7 @@ class _Checks:
         self._around = Surroundings.of(world, self._index, self._supply.cluster.inventory.offers)
         self._replicas = _by_template(world.of(Pod))
         self._empty = EmptyCluster(world, features)
+        self._queues = QueueChecks(world, self._index.classes)
         self._storage = StorageChecks(world, self._empty.cluster.volumes)
         self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
 
@@ -118,6 +120,7 @@ class _Checks:
             case Pod() if value.key in self._replicas:
                 yield from self._of_pod(value, self._replicas[value.key])
             case _:
+                yield from self._queues.remarks(value)
                 yield from self._storage.remarks(value)
 
     def _of_pod(self, pod: Pod, replicas: Sequence[Pod]) -> Remarks:
@@ -125,6 +128,7 @@ class _Checks:
         if extended_names(pod_requests(pod)) and not any(one.path == CONTAINERS for one in of_devices):
             of_devices += self._fitting.pod_remarks(pod)
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
+        yield from self._queues.pod_remarks(pod)
         pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
         pod_class = self._empty.class_of(pending[0]) if pending and not of_devices else None
         if pod_class is not None and self._has_devices_for(pod_class):

@@ -17,6 +17,8 @@ from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
 from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
+from dra_operator.roles.scheduler.queue_sampler import QueueSampler
+from dra_operator.roles.scheduler.queue_writer import QueueWriter
 from dra_operator.roles.scheduler.recordings import RecordingFiles
 from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread, Stop
 from dra_operator.roles.scheduler.takeover import Takeover
@@ -78,13 +80,16 @@ class SchedulerRole:
         # What others make may be talked about; making it beside them would give every pod two nodes.
         groups = frozenset((OWN_GROUP,)) if settings.nodeclaims is NodeClaimsMode.OWN else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
+        loop = _loop(_loop_settings(settings, groups), ClockDeadlines(clock), self._recording)
+        self._queues = QueueWriter(api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over))
         self._thread = SchedulingThread(
-            _loop(_loop_settings(settings, groups), ClockDeadlines(clock), self._recording),
+            loop,
             clock=steady_wall_clock(),
             calls=Calls(
                 ask_level=lambda: self._call(self._level_wanted.set),
                 deliver=lambda decisions: self._call(self._decided, decisions),
                 failed=lambda error: self._call(failed, f"the scheduling thread ended: {error!r}"),
+                sample=QueueSampler(loop.cluster, partial(self._call, self._queues.submit)).run,
             ),
         )
         self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=lambda: leadership.is_leading)
@@ -135,7 +140,7 @@ class SchedulerRole:
         self._thread.start()
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
-        writers += [self._disruptions.run(), self._plain.run()]
+        writers += [self._disruptions.run(), self._plain.run(), self._queues.run()]
         return (self._tell_level(), self._tell_leadership(), self._status.run(), *writers)
 
     def leadership_changed(self) -> None:

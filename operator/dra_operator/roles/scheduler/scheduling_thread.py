@@ -1,5 +1,6 @@
 """The thread that drives the scheduling loop: events come in by its inbox, decisions go out by calls."""
 
+import math
 import queue
 import sys
 import threading
@@ -38,6 +39,8 @@ class Calls(msgspec.Struct, frozen=True, kw_only=True):
     ask_level: Callable[[], None]
     deliver: Callable[[Decisions], None]
     failed: Callable[[BaseException], None]
+    sample: Callable[[float], float] = lambda _: math.inf
+    """Reads the cluster between decisions. It is given the time, and returns when it is to be called at the latest."""
 
 
 Inbox = queue.SimpleQueue[Event | Level | Stop]
@@ -53,6 +56,7 @@ class SchedulingThread(threading.Thread):
         self._clock = clock
         self._calls = calls
         self._has_asked = False
+        self._next_sample = math.inf
 
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on; to be called from the event loop."""
@@ -86,6 +90,8 @@ class SchedulingThread(threading.Thread):
         if is_level or self._scheduler.is_busy:
             self._decide()
         measure(self._scheduler.backlog)
+        if not self._scheduler.is_busy:
+            self._next_sample = self._calls.sample(self._clock())
         if not self._has_asked and not self._scheduler.is_busy and not self._pause():
             self._has_asked = True
             self._calls.ask_level()
@@ -106,7 +112,7 @@ class SchedulingThread(threading.Thread):
         return IDLE_SECONDS if when is None else min(max(when - self._clock(), 0.0), IDLE_SECONDS)
 
     def _messages(self) -> Iterator[Event | Level | Stop]:
-        seconds = IDLE_SECONDS if self._has_asked else self._pause()
+        seconds = IDLE_SECONDS if self._has_asked else min(self._pause(), self._next_sample - self._clock())
         try:
             yield self.inbox.get(timeout=seconds) if seconds > 0 else self.inbox.get_nowait()
             for _ in range(BATCH):

@@ -1,0 +1,61 @@
+"""What is allowed in a queue's spec but probably not meant. Conditions and `dra check` show the same list."""
+
+from collections.abc import Collection, Iterator
+
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, figure
+from dra_scheduling.queues.queue_terms import QueueProblem, QueueTerms
+from dra_scheduling.queues.queue_tree import QueueTree
+
+
+def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tuple[QueueProblem, ...]:
+    """Return the warnings about a queue that has no errors. `classes` are the DeviceClasses, empty if unknown."""
+    if tree.errors(queue):
+        return ()
+    terms = tree.terms(queue)
+    return (*_about_limits(tree, terms), *_about_children(tree, terms), *_about_devices(tree, terms, classes))
+
+
+def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    for resource, path in terms.paths.items():
+        quota, limit, _ = terms.allowance(resource)
+        subject = f"the {resource} limit of {figure(resource, limit)}"
+        if limit < quota and (quota < INFINITE or not limit):
+            advice = "" if limit else "; an omitted limit is 0, write -1 for none"
+            message = f"{subject} is below the quota ({figure(resource, quota)}){advice}"
+            yield QueueProblem("LimitBelowQuota", f"{path}.limit", message)
+        above = tree.terms(terms.parent).allowance(resource).limit
+        if above < limit < INFINITE:
+            message = f"{subject} is above that of its parent {terms.parent} ({figure(resource, above)})"
+            yield QueueProblem("LimitAboveParent", f"{path}.limit", message)
+
+
+def _about_children(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    promised: dict[str, int] = {}
+    for child in tree.children(terms.name):
+        for resource, allowance in tree.terms(child).allowances.items():
+            # An unlimited quota is whatever the parent has.
+            if allowance.quota < INFINITE:
+                promised[resource] = promised.get(resource, 0) + allowance.quota
+    for resource, amount in sorted(promised.items()):
+        own = min(terms.allowance(resource)[:2])
+        if amount > own:
+            message = (
+                f"the {resource} quotas of its children add up to {figure(resource, amount)}, "
+                f"but it is guaranteed only {figure(resource, own)}"
+            )
+            yield QueueProblem("ChildrenAboveParent", terms.paths.get(resource, "$.spec"), message)
+
+
+def _about_devices(tree: QueueTree, terms: QueueTerms, classes: Collection[str]) -> Iterator[QueueProblem]:
+    for resource, path in terms.paths.items():
+        if resource not in BUILT_IN_RESOURCES and resource not in tree.device_resources:
+            message = f"no queue lists deviceClasses for {resource}, so nothing is charged to it"
+            yield QueueProblem("DeviceResourceUndefined", path, message)
+    for defined in terms.defined:
+        path, valid = terms.paths[defined.name], tree.device_resources[defined.name]
+        if defined != valid:
+            message = f"an older queue defines {defined.name} differently, and its definition is used"
+            yield QueueProblem("DeviceResourceConflict", path, message)
+        elif classes and (unknown := [name for name in defined.device_classes if name not in classes]):
+            message = f"DeviceClass {unknown[0]} of {defined.name} does not exist"
+            yield QueueProblem("DeviceClassNotFound", f"{path}.deviceClasses", message)

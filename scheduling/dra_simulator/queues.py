@@ -1,0 +1,128 @@
+"""`dra queues`: shows the queues of a cluster or of files as a tree, and changes nothing."""
+
+import argparse
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import GPU, INFINITE, figure
+from dra_scheduling.queues.fair_shares import past_usage
+from dra_scheduling.queues.queue_status import QueueFigures, figures_of, quantities
+from dra_scheduling.queues.queue_tree import ROOT, QueueTree
+from dra_simulator.live import objects_of
+from dra_simulator.output import Block, Table, emit
+from dra_simulator.problems import InputProblem, UnusableInputError
+from kube_cel.quantity import NANO_PER_UNIT
+
+DONE = 0
+HEADERS = ("QUEUE", "RESOURCE", "QUOTA", "LIMIT", "WEIGHT", "FAIR SHARE", "CHARGED", "REQUESTED")
+SHOWN_JOBS = 3
+Jobs = dict[JobKey, list[Pod]]
+
+
+def run_queues(arguments: argparse.Namespace) -> int:
+    """List all queues, or one with its descendants. Raises `UnusableInputError`."""
+    objects, _, problems = objects_of(arguments)
+    cluster = Cluster(arguments.scheduler_names, arguments.features)
+    for value in objects:
+        cluster.apply(value)
+    waiting = _waiting(cluster, arguments.namespace)
+    labels = _labels(cluster, arguments.name, problems)
+    table = cluster.shares.current()
+    shown = [figures_of(table, name, cluster.classes.classes) for name in labels]
+    records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
+    emit(records, _blocks(cluster.queues, shown, labels, waiting), arguments.output, sys.stdout)
+    if problems:
+        raise UnusableInputError(*problems)
+    return DONE
+
+
+def _waiting(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
+    """Return the pending pods by queue and job."""
+    found: dict[str, Jobs] = {}
+    for pod in cluster.pending():
+        if namespace in {None, pod.metadata.namespace}:
+            job = cluster.jobs.job_of(pod)
+            found.setdefault(job.queue, {}).setdefault(job.key, []).append(pod)
+    return found
+
+
+def _labels(cluster: Cluster, top: str | None, problems: Sequence[InputProblem]) -> dict[str, str]:
+    """Return the queues to show, in order, each with its line of the tree. Missing ones that pods name come last."""
+    tree = cluster.queues
+    pods = cluster.placements.pods.values() if tree else ()
+    ours = (pod for pod in pods if pod.spec.scheduler_name in cluster.scheduler_names and not pod.is_finished)
+    names = {*tree.objects, *(cluster.jobs.job_of(pod).queue for pod in ours)}
+    if top is not None and top not in names:
+        message = f"expected an existing Queue: {in_short(sorted(tree.objects), 10) or 'there is none'}"
+        raise UnusableInputError(*problems, InputProblem("queues", f"Queue {top}", "-", message))
+    tops = [top] if top is not None else [*sorted(tree.children(ROOT)), *sorted(names - tree.attached.keys())]
+    return dict(line for name in tops for line in ((name, name), *_branches(tree, name, "")))
+
+
+def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, str]]:
+    children = sorted(name for name in tree.children(parent) if name in tree.attached)
+    for name in children:
+        branch, below = ("└─ ", "   ") if name == children[-1] else ("├─ ", "│  ")
+        yield name, indent + branch + name
+        yield from _branches(tree, name, indent + below)
+
+
+def _problems(tree: QueueTree, one: QueueFigures) -> list[str]:
+    return list(map(str, (*one.errors, *one.warnings))) if one.name in tree.objects else ["it does not exist"]
+
+
+def _usage(tree: QueueTree, one: QueueFigures) -> dict[str, float]:
+    if tree.usage is None:
+        return {}
+    return {name: past_usage(tree.usage, tree.terms(one.name), name) / NANO_PER_UNIT for name in one.allocated}
+
+
+def _record(tree: QueueTree, one: QueueFigures, jobs: Jobs) -> dict[str, object]:
+    amounts = {
+        "deserved": one.deserved,
+        "limit": one.limit,
+        "fairShare": one.fair_share,
+        "allocated": one.allocated,
+        "allocatedNonPreemptible": one.non_preemptible,
+        "requested": one.requested,
+    }
+    return {
+        "name": one.name,
+        "parent": tree.written_terms(one.name).parent,
+        **{key: {name: str(value) for name, value in quantities(some).items()} for key, some in amounts.items()},
+        "pastUsage": _usage(tree, one),
+        "waiting": [{"job": str(key), "pods": len(pods)} for key, pods in jobs.items()],
+        "problems": _problems(tree, one),
+    }
+
+
+def _blocks(
+    tree: QueueTree, shown: Sequence[QueueFigures], labels: Mapping[str, str], waiting: Mapping[str, Jobs]
+) -> list[Block]:
+    if not shown:
+        return ["No Queues: pods are scheduled by priority and age."]
+    headers = (*HEADERS, *(["PAST USAGE"] if tree.usage else []), "WAITING")
+    rows = (row for one in shown for row in _rows(tree, one, labels[one.name], waiting.get(one.name, {})))
+    problems = ((one.name, text) for one in shown for text in _problems(tree, one))
+    return [Table(headers=headers, rows=tuple(rows)), Table(headers=("QUEUE", "PROBLEM"), rows=tuple(problems))]
+
+
+def _rows(tree: QueueTree, one: QueueFigures, label: str, jobs: Jobs) -> Iterator[tuple[str, ...]]:
+    """Yield a row for each resource that the queue uses, asks for or has a quota of."""
+    names = [f"{key.namespace}/{key.name}" + (f" ({len(pods)} pods)" if pods[1:] else "") for key, pods in jobs.items()]
+    waiting, usage = in_short(names, SHOWN_JOBS), _usage(tree, one)
+    used = [
+        name
+        for name, quota in one.deserved.items()
+        if one.requested[name] or one.allocated[name] or 0 < quota < INFINITE
+    ]
+    for name in used or [GPU]:
+        weight = f"{tree.terms(one.name).allowance(name).weight / NANO_PER_UNIT:g}"
+        terms = (figure(name, amounts[name]) for amounts in (one.deserved, one.limit))
+        state = (figure(name, amounts[name]) for amounts in (one.fair_share, one.allocated, one.requested))
+        yield (label, name, *terms, weight, *state, *([f"{usage[name]:.0%}"] if usage else []), waiting)
+        label, waiting = label.removesuffix(one.name).replace("├─", "│ ").replace("└─", "  "), ""
