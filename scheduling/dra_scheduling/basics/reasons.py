@@ -34,7 +34,9 @@ class ClusterEvent(IntFlag):
     VOLUMES = auto()
     """A storage object other than a claim changed, or a volume, capacity or attachment became free."""
     QUEUES = auto()
-    """A Queue came, changed or went, or the fair shares changed."""
+    """A Queue came, changed or went."""
+    SHARES = auto()
+    """The fair shares of queues changed."""
     MEMBERS = auto()
     """A member of a group was bound."""
     CHARGES = auto()

@@ -10,8 +10,8 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting
 from dra_scheduling.cycle.allocate_gang import allocate_gang
+from dra_scheduling.cycle.job_order import in_job_order
 from dra_scheduling.cycle.messages import tied_to_plan
-from dra_scheduling.cycle.order import in_turn
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.bindrequests import (
@@ -61,7 +61,7 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     """
     outcomes: dict[ObjectKey, Outcome] = {}
     steps = 0
-    for pod in in_turn(cluster, pods):
+    for pod in in_job_order(cluster, pods):
         # A member that the minimum does without has another turn as surplus.
         while pod.key not in outcomes:
             found, spent = allocate_job(cluster, (pod, *fellows_of(cluster, pod)), new_budget())

@@ -4,6 +4,7 @@ The queue holds pods. When a member of a gang has its turn, the other pending me
 """
 
 from collections.abc import Generator, Iterable
+from contextlib import closing
 
 from msgspec.structs import replace
 
@@ -14,7 +15,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, fellows_of
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.forced_deletions import ForcedDeletions
-from dra_scheduling.cycle.order import in_turn
+from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.provision import Provisioner, is_for_nodes
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
@@ -43,6 +44,7 @@ class JobTurns:
         self.cluster = cluster
         self._pods, self._provisioner, self._forced = pods, provisioner, forced
         self._deadlines, self._reporter = deadlines, reporter
+        self._order = JobOrder(cluster, pods.queue)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
         self.is_promise_ended = False
@@ -52,7 +54,7 @@ class JobTurns:
     ) -> Generator[int, None, Decisions]:
         """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
         found: dict[str, Outcome] = {}
-        for pod in in_turn(self.cluster, self._pods.queue.take_waiting(provisioner.take(now))):
+        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
             uid = pod.metadata.uid
             if uid in self.refused:
                 found.setdefault(uid, self.refused[uid])
@@ -74,18 +76,17 @@ class JobTurns:
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
-        pods = in_turn(self.cluster, self._pods.queue.take(now, limit))
-        if not pods:
+        due = self._pods.queue.next_time()
+        if due is None or due > now:
             return NO_DECISIONS
         outcomes: dict[str, Outcome] = {}
         spent = 0
-        with self._reporter.timed(Phase.ALLOCATE):
-            for number, pod in enumerate(pods):
-                if spent >= steps:
-                    self._pods.queue.put_back(pods[number:], now)
-                    break
+        with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
+            for pod in pods:
                 if pod.metadata.uid not in outcomes:
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
+                if spent >= steps:
+                    break
         return decided(*self._considered(outcomes.values(), now))
 
     def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:

@@ -1,10 +1,36 @@
-"""The order in which pending pods are decided. It exists once: queue and cycle sort by the same tuple."""
+"""The order in which pending pods are decided. `job_order` interleaves the queues."""
 
 from collections.abc import Iterable
+from enum import IntEnum
+from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import place_in
-from dra_scheduling.model.pods import Pod, Turn
+from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
+from dra_scheduling.model.pods import Pod, Rank, Turn
+
+NO_QUEUE = ""
+"""For the pods that are served before any queue: those for which a node was made, or all if there are no Queues."""
+
+
+class Fullness(IntEnum):
+    """How many of a job's pods are placed. Every job gets its minimum before another of its priority gets more."""
+
+    BELOW_MINIMUM = 0
+    AT_MINIMUM = 1
+    ABOVE_MINIMUM = 2
+
+
+class JobTurn(NamedTuple):
+    """A pod's queue, and its sort key there: `Turn`, with the job's priority and age in front of the pod's."""
+
+    queue: str
+    negated_priority: int
+    is_unplanned: bool
+    place: int
+    fullness: Fullness
+    job: Rank
+    pod: Rank
 
 
 def turn_of(pod: Pod, place: int | None) -> Turn:
@@ -18,8 +44,53 @@ def turn_of(pod: Pod, place: int | None) -> Turn:
 
 def in_turn(cluster: Cluster, pods: Iterable[Pod]) -> list[Pod]:
     """Return the pods in the order in which they are decided, as the cluster is now."""
+    return sorted(pods, key=lambda pod: turn_of(pod, _place(cluster, pod)))
 
-    def turn(pod: Pod) -> Turn:
-        return turn_of(pod, next((place_in(claim, pod) for claim, _ in cluster.nodes_made_for(pod)), None))
 
-    return sorted(pods, key=turn)
+class JobPositions:
+    """Where pods stand by their jobs, for one run of decisions. The members of a job are counted once."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._missing: dict[JobKey, int] = {}
+
+    def turn(self, pod: Pod) -> JobTurn:
+        """Return the pod's queue and sort key."""
+        cluster = self._cluster
+        job, place = cluster.jobs.job_of(pod), _place(cluster, pod)
+        queue = job.queue if cluster.queues and place is None else NO_QUEUE
+        # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
+        if not job.is_gang and (not cluster.queues or cluster.jobs.group_of(pod) is None):
+            return JobTurn(queue, -job.priority, place is None, place or 0, Fullness.BELOW_MINIMUM, pod.rank, pod.rank)
+        missing = self._missing_of(job)
+        fullness = Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
+        return JobTurn(queue, -job.priority, place is None, place or 0, fullness, job.rank, pod.rank)
+
+    def next_pods(self, pod: Pod) -> list[Pod]:
+        """Return about the pods that are placed in this pod's turn."""
+        job = self._cluster.jobs.group_of(pod)
+        if job is None or (missing := self._missing_of(job)) <= 1:
+            return [pod]
+        return list(filter(self._cluster.is_pending, self._cluster.jobs.members(job)))[:missing]
+
+    def decided(self, pod: Pod) -> None:
+        """Take note that the pod has had its turn."""
+        job = self._cluster.jobs.group_of(pod)
+        if job is not None and self._missing.get(job.key, -1) >= 0 and not self._cluster.is_pending(pod):
+            del self._missing[job.key]
+
+    def _missing_of(self, job: Job) -> int:
+        """Return how many pods the job lacks; negative if it has a surplus."""
+        if job.key not in self._missing:
+            counts = self._cluster.jobs.counts(job)
+            missing = _fewest_pods(job.root) - counts.total()
+            self._missing[job.key] = missing if job.root.is_satisfied(counts) else max(1, missing)
+        return self._missing[job.key]
+
+
+def _fewest_pods(group: MemberGroup) -> int:
+    return sum(sorted(map(_fewest_pods, group.children))[: group.minimum]) if group.children else group.minimum
+
+
+def _place(cluster: Cluster, pod: Pod) -> int | None:
+    return next((place_in(claim, pod) for claim, _ in cluster.nodes_made_for(pod)), None)

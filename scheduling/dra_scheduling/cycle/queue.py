@@ -57,6 +57,7 @@ class SchedulingQueue:
         "_by_node_claim",
         "_by_wake",
         "_counts",
+        "_delayed",
         "_entries",
         "_failures",
         "_ready",
@@ -68,6 +69,7 @@ class SchedulingQueue:
         self._entries: dict[str, QueueEntry] = {}
         self._failures = dict(state.failures)
         self._ready: list[tuple[Turn, int, str]] = []
+        self._delayed: list[tuple[int, str]] = []
         self._timers: list[tuple[float, int, str]] = []
         self._by_wake: dict[ClusterEvent, dict[str, None]] = {}
         self._by_claim: dict[ObjectKey, dict[str, None]] = {}
@@ -187,6 +189,21 @@ class SchedulingQueue:
         self._ring(now)
         return tuple(self._pop(limit))
 
+    def hand_over(self, now: float) -> list[QueueEntry]:
+        """Return the entries that have become ready since the last call, or whose next try is only delayed.
+
+        This is instead of `take`, for a caller that keeps its own order. It takes pods by `take_waiting`.
+        """
+        self._ring(now)
+        found = [*(one[1:] for one in self._ready), *self._delayed]
+        self._ready, self._delayed = [], []
+        return [self._entries[uid] for ticket, uid in found if self.is_current(ticket, uid)]
+
+    def is_current(self, ticket: int, uid: str) -> bool:
+        """Whether the pod is still in the state for which it got the ticket."""
+        entry = self._entries.get(uid)
+        return entry is not None and entry.ticket == ticket
+
     def put_back(self, pods: Iterable[Pod], now: float) -> None:
         """Make pods ready again that were taken and not decided; one that has left the queue since stays away."""
         for pod in pods:
@@ -207,7 +224,7 @@ class SchedulingQueue:
     @property
     def state(self) -> QueueState:
         """The state from which another one can be made; not while pods are taken and not settled."""
-        timers = ((when, uid) for when, ticket, uid in self._timers if self._is_current(ticket, uid))
+        timers = ((when, uid) for when, ticket, uid in self._timers if self.is_current(ticket, uid))
         return QueueState(
             entries=tuple(map(copy, self._entries.values())),
             timers=tuple(sorted(timers)),
@@ -218,7 +235,7 @@ class SchedulingQueue:
         """Return when the next pod becomes ready by itself; 0.0 if one is, None if none ever will."""
         if self._counts[EntryState.READY]:
             return 0.0
-        while self._timers and not self._is_current(self._timers[0][1], self._timers[0][2]):
+        while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
             heapq.heappop(self._timers)
         return self._timers[0][0] if self._timers else None
 
@@ -233,6 +250,7 @@ class SchedulingQueue:
                 heapq.heappush(self._ready, (entry.turn, entry.ticket, uid))
             elif entry.state is EntryState.WAITING:
                 self._list(uid, entry)
+                self._note_delay(uid, entry)
         for when, uid in state.timers:
             heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
 
@@ -247,7 +265,7 @@ class SchedulingQueue:
     def _pop(self, limit: int) -> Iterator[Pod]:
         while limit and self._ready:
             _, ticket, uid = heapq.heappop(self._ready)
-            if self._is_current(ticket, uid):
+            if self.is_current(ticket, uid):
                 entry = self._entries[uid]
                 self._enter(uid, entry, EntryState.TAKEN)
                 limit -= 1
@@ -256,7 +274,7 @@ class SchedulingQueue:
     def _ring(self, now: float) -> None:
         while self._timers and self._timers[0][0] <= now:
             _, ticket, uid = heapq.heappop(self._timers)
-            if self._is_current(ticket, uid):
+            if self.is_current(ticket, uid):
                 self._make_ready(uid, self._entries[uid], now)
 
     def _concerned_by(self, claim: Claim) -> Iterator[str]:
@@ -276,6 +294,11 @@ class SchedulingQueue:
         elif not entry.is_due:
             entry.is_due = True
             self._set_timer(again, uid, entry)
+            self._note_delay(uid, entry)
+
+    def _note_delay(self, uid: str, entry: QueueEntry) -> None:
+        if entry.is_due and entry.job_turn is not None and entry.job_turn.queue and not entry.node_claim:
+            self._delayed.append((entry.ticket, uid))
 
     def _make_ready(self, uid: str, entry: QueueEntry, now: float) -> None:
         failures = self._failures.get(uid)
@@ -283,10 +306,11 @@ class SchedulingQueue:
             self._hold(uid, entry, failures.until)
         elif entry.state is not EntryState.READY:
             self._enter(uid, entry, EntryState.READY)
+            entry.job_turn = None
             heapq.heappush(self._ready, (entry.turn, entry.ticket, uid))
             # A replica that only stands by never takes any, while pods come and go.
             if len(self._ready) > SPARE_PLACES + 2 * len(self._entries):
-                self._ready = [ready for ready in self._ready if self._is_current(ready[1], ready[2])]
+                self._ready = [ready for ready in self._ready if self.is_current(ready[1], ready[2])]
                 heapq.heapify(self._ready)
 
     def _hold(self, uid: str, entry: QueueEntry, until: float) -> None:
@@ -296,7 +320,7 @@ class SchedulingQueue:
     def _set_timer(self, when: float, uid: str, entry: QueueEntry) -> None:
         heapq.heappush(self._timers, (when, entry.ticket, uid))
         if len(self._timers) > SPARE_PLACES + 2 * len(self._entries):
-            self._timers = [timer for timer in self._timers if self._is_current(timer[1], timer[2])]
+            self._timers = [timer for timer in self._timers if self.is_current(timer[1], timer[2])]
             heapq.heapify(self._timers)
 
     def _enter(self, uid: str, entry: QueueEntry, state: EntryState) -> None:
@@ -315,10 +339,6 @@ class SchedulingQueue:
             if entry.node_claim:
                 _take_out(self._by_node_claim, entry.node_claim, uid)
             entry.claims, entry.node_claim = (), ""
-
-    def _is_current(self, ticket: int, uid: str) -> bool:
-        entry = self._entries.get(uid)
-        return entry is not None and entry.ticket == ticket
 
 
 def _claims_of(pod: Pod) -> tuple[ObjectKey, ...]:

@@ -5,7 +5,7 @@ from enum import Enum
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import turn_of
+from dra_scheduling.cycle.order import JobTurn, turn_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, Turn
@@ -45,6 +45,8 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     tries: int = 0
     settled: float = 0.0
     is_due: bool = False
+    job_turn: JobTurn | None = None
+    """Where `JobOrder` has sorted it in since it last became ready."""
     ticket: int = 0
     """What lies in a heap counts only while it carries the entry's present ticket."""
 

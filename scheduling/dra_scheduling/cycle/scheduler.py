@@ -30,6 +30,7 @@ from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.provision import Provisioner, ProvisionState
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.share_changes import ShareChanges
 from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
@@ -81,6 +82,7 @@ class Scheduler:
         self.cluster.ledger.restore_charges(known.charges)
         self.cluster.charges.restore(known.last_charges)
         self._vanished = VanishedSlices(self.cluster, settings.republish_seconds, known.vanished_pools)
+        self._shares = ShareChanges(self.cluster, known.shares)
         self._pods = PendingPods(self.cluster, self._forget_plan, known.pending)
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
         self._provisioner = self._made_provisioner(known.provision)
@@ -130,7 +132,7 @@ class Scheduler:
             return None
         if self._provisioner is not None and self._provisioner.has_doubtful:
             return AT_ONCE
-        parts = (self._pods.queue, self._provisioner, self._disruptor, self._forced, self._vanished)
+        parts = (self._pods.queue, self._shares, self._provisioner, self._disruptor, self._forced, self._vanished)
         times = (part.next_time() for part in parts if part is not None)
         return min((when for when in times if when is not None), default=None)
 
@@ -161,6 +163,7 @@ class Scheduler:
             provision=self._provisioner.state if self._provisioner is not None else None,
             disrupt=self._disruptor.state if self._disruptor is not None else None,
             cooldown=self._cooldown.state,
+            shares=self._shares.state,
             charges=self.cluster.ledger.charges,
             last_charges=self.cluster.charges.state,
             forced_deletions=self._forced.state,
@@ -279,6 +282,7 @@ class Scheduler:
         if self._plan is None:
             if self._room <= 0:
                 return NO_DECISIONS
+            self._retry(self._shares.look(), now)
             provisioner = self._provisioner
             if provisioner is not None and provisioner.has_doubtful:
                 return Decisions(withdrawn=provisioner.take_doubles())

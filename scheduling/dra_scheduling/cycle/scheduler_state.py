@@ -11,6 +11,7 @@ from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision import ProvisionState
+from dra_scheduling.cycle.share_changes import Shares
 from dra_scheduling.devices.ledger import Charge, Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -76,6 +77,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
+    shares: Shares = {}
     node_claims: tuple[NodeClaim, ...] = ()
 
 

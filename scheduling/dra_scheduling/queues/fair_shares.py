@@ -60,10 +60,15 @@ class FairShares:
         self._inputs: object = None
         self._table: ShareTable | None = None
 
+    @property
+    def revisions(self) -> object:
+        """A value that changes whenever the shares may have changed."""
+        return self._tree.revision, self._charges.requested_revision, self._tree.usage
+
     def current(self) -> ShareTable:
         """Return the shares as the cluster is now. Ask before a trial evicts pods, since that lowers requests."""
         tree, charges = self._tree, self._charges
-        revisions = (tree.revision, charges.requested_revision, tree.usage)
+        revisions = self.revisions
         if self._table is not None and revisions == self._revisions:
             return self._table
         total, requested = dict(charges.total()), {name: dict(charges.requested(name)) for name in tree.attached}

@@ -11,7 +11,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, plus
 from dra_scheduling.queues.fair_shares import ShareTable
 
-SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES
+SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
 
 
 class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):

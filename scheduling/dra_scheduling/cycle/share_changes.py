@@ -1,0 +1,29 @@
+"""Notices when fair shares change. No single event shows that: a pod that gives up raises the shares of other queues."""
+
+from collections.abc import Mapping
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+
+Shares = Mapping[str, Mapping[str, int]]
+
+
+class ShareChanges:
+    """Compares the shares with those of the previous decision, which are its `state`."""
+
+    def __init__(self, cluster: Cluster, state: Shares) -> None:
+        self._cluster = cluster
+        self.state = state
+        self._revisions: object = None
+
+    def next_time(self) -> float | None:
+        """Return 0 if the shares may have changed since the last look, otherwise None."""
+        return 0.0 if self._cluster.queues and self._revisions != self._cluster.shares.revisions else None
+
+    def look(self) -> ClusterEvent:
+        """Return `SHARES` if they have changed since the last look."""
+        if self.next_time() is None:
+            return ClusterEvent.NOTHING
+        before, self.state = self.state, self._cluster.shares.current().shares
+        self._revisions = self._cluster.shares.revisions
+        return ClusterEvent.NOTHING if before == self.state else ClusterEvent.SHARES
