@@ -24,7 +24,11 @@ dra-scheduler:
     - [patch, "", pods/status]
     - [create, "", events]
     - [patch, "", events]
+    - [update, scheduling.run.ai, queues/status]
+    - [update, dra-scheduler.dev, queueusages/status]
   cannot:
+    - [update, scheduling.run.ai, queues]
+    - [patch, scheduling.run.ai, queues]
     - [patch, "", persistentvolumes]
     - [patch, "", persistentvolumeclaims]
     - [patch, karpenter.sh, nodeclaims/status]

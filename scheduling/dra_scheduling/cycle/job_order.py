@@ -1,7 +1,7 @@
 """Hands out ready pods in the order of their queues and jobs.
 
-Every decision changes a queue's dominant share, so pods are handed out one at a time, from one heap per queue. A cluster
-without Queues and groups needs none of this, and is served in batches straight from the scheduling queue.
+Every decision changes a queue's dominant share, so pods are handed out one at a time, from one heap per queue.
+A cluster without Queues and groups needs none of this, and is served in batches from the scheduling queue.
 """
 
 import heapq

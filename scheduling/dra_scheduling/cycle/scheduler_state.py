@@ -2,6 +2,8 @@
 
 from typing import Any
 
+from msgspec import field
+
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.device_measure import DEFAULT_GPU
 from dra_scheduling.charges.entries import LastCharge
@@ -77,7 +79,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
-    shares: Shares = {}
+    shares: Shares = field(default_factory=dict)
     node_claims: tuple[NodeClaim, ...] = ()
 
 

@@ -1,4 +1,4 @@
-"""Notices when fair shares change. No single event shows that: a pod that gives up raises the shares of other queues."""
+"""Notices when fair shares change. No single event shows that: a pod that gives up raises other queues' shares."""
 
 from collections.abc import Mapping
 

@@ -40,7 +40,7 @@ class DeviceResource(Value, frozen=True):
 
 
 class QueueCharges(Protocol):
-    """What queues hold and ask for. The figures of a queue include its descendants."""
+    """What queues hold and ask for. The figures of a queue include its descendants, and are never changed in place."""
 
     @property
     def requested_revision(self) -> int:

@@ -71,7 +71,8 @@ class FairShares:
         revisions = self.revisions
         if self._table is not None and revisions == self._revisions:
             return self._table
-        total, requested = dict(charges.total()), {name: dict(charges.requested(name)) for name in tree.attached}
+        total = charges.total()
+        requested = {name: amounts for name in tree.attached if (amounts := charges.requested(name))}
         # A trial that was rolled back has changed the revision, but no request.
         inputs = (tree.revision, tree.usage, total, requested)
         if self._table is None or inputs != self._inputs:
@@ -85,7 +86,7 @@ class FairShares:
         k_value = 0 if tree.usage is None else exact(tree.usage.spec.k_value)
         shares, contended = {}, set()
         for resource in tree.resources:
-            bids = _bids(resource, bottom_up, requested, tree.usage)
+            bids = _bids(resource, bottom_up, requested, self._charges, tree.usage)
             shares[resource] = _shares(total.get(resource, 0), bids, granule(resource), k_value)
             if sum(bid.asked for bid in bids.get(ROOT, {}).values()) > total.get(resource, 0):
                 contended.add(resource)
@@ -105,7 +106,11 @@ def past_usage(record: QueueUsage, queue: QueueTerms, resource: str) -> int:
 
 
 def _bids(
-    resource: str, bottom_up: list[QueueTerms], requested: Mapping[str, Amounts], record: QueueUsage | None
+    resource: str,
+    bottom_up: list[QueueTerms],
+    requested: Mapping[str, Amounts],
+    charges: QueueCharges,
+    record: QueueUsage | None,
 ) -> dict[str, dict[str, Bid]]:
     """Return the bids by parent and queue, bottom up and youngest first.
 
@@ -117,6 +122,9 @@ def _bids(
         if request := requested[queue.name].get(resource):
             quota, limit, weight = queue.allowance(resource)
             asked = min(limit, request - ruled_out.get(queue.name, 0))
+            if queue.errors:
+                # Its pending pods cannot start.
+                asked = min(asked, charges.staying(queue.name).get(resource, 0))
             if asked < request:
                 ruled_out[queue.parent] = ruled_out.get(queue.parent, 0) + request - asked
             usage = 0 if record is None else past_usage(record, queue, resource)

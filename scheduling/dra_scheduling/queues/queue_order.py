@@ -20,8 +20,7 @@ class _Tournament:
         self._rank = rank
         self._tree = tree
         self._heaps: dict[tuple[str, ...], list[tuple[Rank, str]]] = {}
-        entrants = list(queues)
-        for queue in entrants:
+        for queue in queues:
             # In its own heap, too: a queue that was given children may still have pods.
             self._heaps[tree.path(queue)] = [((), queue)]
         paths = {path[level:] for path in self._heaps for level in range(len(path))}
@@ -93,7 +92,7 @@ def in_victim_order(
     the younger queue. Charges are read when the first unit is asked for.
     """
     tree = table.tree
-    held: dict[str, Amounts] = {name: dict(table.charges.staying(name)) for queue in units for name in tree.path(queue)}
+    held: dict[str, Amounts] = {name: table.charges.staying(name) for queue in units for name in tree.path(queue)}
     bounds = {name: (table.entitled(name), table.deserved(name)) for name in held}
 
     def rank(queue: str, _leaf: str) -> Rank:

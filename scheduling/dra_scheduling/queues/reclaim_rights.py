@@ -50,7 +50,7 @@ class ReclaimRights:
         """Why the job may not reclaim at all, or None."""
         pairs = {queue: table.tree.levelled(reclaimer.queue, queue) for queue in victim_queues}
         positions = {
-            name: _Position(name, dict(table.charges.staying(name)), table.deserved(name), table.entitled(name))
+            name: _Position(name, table.charges.staying(name), table.deserved(name), table.entitled(name))
             for name in {name for pair in pairs.values() for name in pair}
         }
         self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}

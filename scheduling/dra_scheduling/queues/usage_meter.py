@@ -40,7 +40,7 @@ class UsageMeter:
         return self._sampled - self._began >= _seconds(record.spec.interval)
 
     def folded_into(self, record: QueueUsage) -> QueueUsageStatus:
-        """Return the record's status at the time of the last sample: the past has decayed, and the samples are added."""
+        """Return the record's status as of the last sample: the past has decayed, and the samples are added."""
         before = record.status
         age = max(0.0, self._sampled - seconds_of(before.last_update_time))
         decay = 0.5 ** (age / _seconds(record.spec.half_life))

@@ -1,0 +1,88 @@
+"""Bad queues get a condition that says why, and other queues do not suffer."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_cases.queue_tables import nano, queue, table_of, tree_of
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, Queue, QueueStatus
+from dra_scheduling.queues.queue_status import figures_of, queue_status
+
+FPGA = DeviceQuota("fpga", ("fpga",), quota=2)
+
+
+def annotated(text: str) -> Queue:
+    return replace(queue("q"), metadata=ObjectMeta(name="q", annotations={DEVICE_QUOTAS_ANNOTATION: text}))
+
+
+def chain(top: str, length: int) -> list[Queue]:
+    return [queue(f"{top}/c0"), *(queue(f"c{n}/c{n + 1}") for n in range(length)), queue(f"c{length}/q")]
+
+
+PROBLEMS = {
+    "False ParentCycle: cycle: q": [queue("q/q")],
+    "False ParentCycle: cycle: a, b": [queue("a/b"), queue("b/a"), queue("a/q")],
+    "False ParentCycle: and 9996 more": chain("q", 9998),
+    "False TooDeep: at most 16 levels": chain("", 15),
+    "False ParentNotFound: the parent of a, queue gone, does not exist": [queue("gone/a"), queue("a/q")],
+    "False ParentInvalid: its ancestor a": [queue("a", -2), queue("a/q")],
+    "False InvalidSpec: gpu.quota: expected -1 (unlimited) or at least 0, got -0.5": [queue("q", -0.5)],
+    "False InvalidSpec: got nan": [queue("q", limit=float("nan"))],
+    "False InvalidSpec: overQuotaWeight": [queue("q", weight=-1)],
+    "False InvalidSpec: reclaimMinRuntime: expected a duration": [queue("q", reclaim_min_runtime="1d")],
+    "False InvalidSpec: expected a JSON list": [annotated("fpga=2")],
+    "False InvalidSpec: unknown field `limits`": [annotated('[{"name": "fpga", "limits": 1}]')],
+    "False InvalidSpec: belong in spec.resources": [annotated('[{"name": "cpu"}]')],
+    "False InvalidSpec: fpga is listed twice": [queue("q", device_resources=(FPGA, FPGA))],
+    "True LimitBelowQuota: an omitted limit is 0": [queue("q", 2, limit=0)],
+    "True LimitAboveParent: its parent a (2)": [queue("a", limit=2), queue("a/q", limit=3)],
+    "True ChildrenAboveParent: add up to 4": [queue("q", 3), queue("q/a", 2), queue("q/b", 2)],
+    "True DeviceResourceUndefined: for fpga": [annotated('[{"name": "fpga"}]')],
+    "True DeviceClassNotFound: DeviceClass x": [annotated('[{"name": "fpga", "deviceClasses": ["x"]}]')],
+    "True DeviceResourceConflict: an older queue": [
+        queue("q", device_resources=(FPGA,)),
+        queue("a", device_resources=(replace(FPGA, counter="slices"),)),
+    ],
+    "True Valid: ": [queue("q", 1e300, 1e300)],
+}
+
+
+@pytest.mark.parametrize("expected", PROBLEMS)
+def test_a_problem_is_a_condition_of_that_queue_alone(expected: str) -> None:
+    tree = tree_of(queue("good"), *PROBLEMS[expected])
+    table = table_of(tree, 8, {}, {"good": 8} if expected.startswith("True") else {"good": 8, "q": 8})
+
+    valid, orphan, _ = queue_status(figures_of(table, "q", ["fpga"]), QueueStatus(), "").conditions
+
+    head, _, text = expected.partition(": ")
+    refusal = tree.refusal("q")
+    assert f"{valid.status} {valid.reason}" == head
+    assert text in valid.message
+    assert orphan.is_true == ("ParentNotFound" in head)
+    assert valid.is_true == (refusal is None or refusal.reason == "QueueNotLeaf")
+    assert (tree.refusal("good"), table.fair_share("good")["gpu"]) == (None, nano(8)["gpu"])
+
+
+def test_the_annotation_means_the_same_as_the_field() -> None:
+    field = tree_of(queue("q", device_resources=(FPGA,)))
+    annotation = tree_of(annotated('[{"name": "fpga", "deviceClasses": ["fpga"], "quota": 2}]'))
+
+    assert annotation.terms("q").allowances == field.terms("q").allowances
+    assert annotation.device_resources == field.device_resources != {}
+
+
+@pytest.mark.parametrize(
+    ("preemptor", "victim", "seconds"),
+    [("x", "y", 10), ("y", "x", 60), ("z", "y", 60), ("y", "z", 0), ("y", "y", 120), ("x", "x", 0), ("x", "gone", 0)],
+)
+def test_the_minimum_runtime_is_looked_up_where_the_paths_part(preemptor: str, victim: str, seconds: int) -> None:
+    """X7 of KAI's tables."""
+    tree = tree_of(
+        queue("a", reclaim_min_runtime="1m", preempt_min_runtime="2m"),
+        queue("a/x", preempt_min_runtime="0s"),
+        queue("a/y", reclaim_min_runtime="10s"),
+        queue("b"),
+        queue("b/z", reclaim_min_runtime="1h"),
+    )
+
+    assert tree.min_runtime(preemptor, victim) == seconds
