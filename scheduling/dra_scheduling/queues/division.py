@@ -6,12 +6,14 @@ leaves is handed out inside the band, largest remainder first.
 """
 
 from collections.abc import Sequence
-from typing import NamedTuple
 
+import msgspec
+
+from dra_scheduling.queues.amounts import INFINITE
 from kube_cel.quantity import NANO_PER_UNIT
 
 
-class Bid(NamedTuple):
+class Bid(msgspec.Struct, frozen=True, gc=False):
     """What a queue brings to a division, in billionths.
 
     `asked` is its request, cut to its limit. `usage` is its past part of what is divided, from 0 to 1.
@@ -27,14 +29,19 @@ class Bid(NamedTuple):
 def divide(total: int, bids: Sequence[Bid], granule: int, k_value: int = 0) -> list[int]:
     """Return the share of each bid. Earlier bids win ties; `k_value` (billionths) is how much past usage counts.
 
-    Quotas are not scaled down, so the shares exceed the total where the quotas do.
+    Quotas are not scaled down, so the shares exceed the total where the quotas do. An unlimited quota is the total.
     """
-    shares = [min(bid.asked, bid.quota) for bid in bids]
-    left = total - sum(shares)
+    shares = []
     bands: dict[int, list[int]] = {}
     for index, bid in enumerate(bids):
-        if bid.weight and bid.asked > bid.quota:
-            bands.setdefault(bid.priority, []).append(index)
+        quota = bid.quota if bid.quota < INFINITE else total
+        if bid.asked <= quota:
+            shares.append(bid.asked)
+        else:
+            shares.append(quota)
+            if bid.weight:
+                bands.setdefault(bid.priority, []).append(index)
+    left = total - sum(shares)
     for priority in sorted(bands, reverse=True):
         for weights in _weights(bids, bands[priority], k_value):
             if left <= 0:
@@ -72,16 +79,16 @@ def _filled(left: int, needs: dict[int, int], weights: dict[int, int], granule: 
     remainders = []
     rounded = 0
     for _, index in sorted([((need << shift) // weights[index], index) for index, need in needs.items()]):
-        if needs[index] * weight <= left * weights[index]:
+        if not remainders and needs[index] * weight <= left * weights[index]:
             parts[index] = needs[index]
             left -= needs[index]
             weight -= weights[index]
         else:
             whole, remainder = divmod(left * weights[index], weight * granule)
             parts[index] = whole * granule
-            rounded += parts[index]
+            rounded += whole
             remainders.append((-remainder, index))
-    left -= rounded
+    left -= rounded * granule
     for _, index in sorted(remainders):
         if not left:
             break

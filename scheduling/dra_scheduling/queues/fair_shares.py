@@ -1,5 +1,6 @@
 """The fair share of every queue: the cluster is divided among the top queues, and each share among the children."""
 
+from collections import defaultdict
 from collections.abc import Mapping
 
 import msgspec
@@ -82,7 +83,7 @@ class FairShares:
 
     def _divided(self, total: Amounts, requested: Mapping[str, Amounts]) -> ShareTable:
         tree = self._tree
-        bottom_up = [tree.terms(name) for name in reversed(list(requested))]
+        bottom_up = [tree.written_terms(name) for name in reversed(list(requested))]
         k_value = 0 if tree.usage is None else exact(tree.usage.spec.k_value)
         shares, contended = {}, set()
         for resource in tree.resources:
@@ -116,19 +117,21 @@ def _bids(
 
     A parent does not bid for what the limits of its children rule out: that share would be of no use to anybody.
     """
-    bids: dict[str, dict[str, Bid]] = {}
+    bids: dict[str, dict[str, Bid]] = defaultdict(dict)
     ruled_out: dict[str, int] = {}
     for queue in bottom_up:
         if request := requested[queue.name].get(resource):
             quota, limit, weight = queue.allowance(resource)
-            asked = min(limit, request - ruled_out.get(queue.name, 0))
+            asked = request - ruled_out[queue.name] if queue.name in ruled_out else request
+            if asked > limit:  # noqa: PLR1730  cheaper than a call, for every queue and resource
+                asked = limit
             if queue.errors:
                 # Its pending pods cannot start.
                 asked = min(asked, charges.staying(queue.name).get(resource, 0))
             if asked < request:
                 ruled_out[queue.parent] = ruled_out.get(queue.parent, 0) + request - asked
             usage = 0 if record is None else past_usage(record, queue, resource)
-            bids.setdefault(queue.parent, {})[queue.name] = Bid(asked, quota, weight, queue.priority, usage)
+            bids[queue.parent][queue.name] = Bid(asked, quota, weight, queue.priority, usage)
     return bids
 
 
@@ -136,7 +139,6 @@ def _shares(total: int, bids: dict[str, dict[str, Bid]], unit: int, k_value: int
     shares: dict[str, int] = {}
     for parent, siblings in reversed(bids.items()):
         whole = total if parent == ROOT else shares.get(parent, 0)
-        # An unlimited quota is all that the parent has.
-        offers = [bid if bid.quota < INFINITE else Bid(bid[0], whole, *bid[2:]) for bid in reversed(siblings.values())]
+        offers = list(reversed(siblings.values()))
         shares.update(zip(reversed(siblings), divide(whole, offers, unit, k_value), strict=True))
     return shares

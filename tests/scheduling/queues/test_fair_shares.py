@@ -17,6 +17,7 @@ from kube_cel.quantity import NANO_PER_UNIT
 TREES = int(os.environ.get("DRA_TREES", "300"))
 ZERO = Fraction(0)
 # total, k | queues as quota/weight/asked, with l limit, p priority, u past usage | shares
+# KAI differs in the last four, and in "1 4 5": an exact tie, which its floats decide instead of the age.
 VECTORS = """
 8 0 | 2/1/8 2/3/8 | 3 5
 11 0 | 2/1/10 2/4/10 | 3 8
@@ -41,7 +42,7 @@ VECTORS = """
 10 5 | 0/1/10/u.9 0/1/10 | 0 10
 10 5 | 0/1/10/u.9 0/1/3 | 7 3
 10 1 | 4/1/10/u1 4/1/10 | 4 6
-10 1 | 0/1/10/u.6 0/1/10/u.2 0/1/10 | 0 4 6
+10 1 | 0/1/10/u.6 0/1/10/u.2 0/1/10 | 1 4 5
 3 1 | 0/1/10/p200 0/1/10/p200 0/1/10 | 2 1 0
 8 1 | 0/1/10/p200 0/1/10/p200 0/1/10/p200 0/1/10 | 3 3 2 0
 5 1 | 0/1/10/p200 0/1/10/p200 0/1/10 | 3 2 0
