@@ -43,7 +43,7 @@ class QueueCharges(Protocol):
     """What queues hold and ask for. The figures of a queue include its descendants, and are never changed in place."""
 
     @property
-    def requested_revision(self) -> int:
+    def revision(self) -> int:
         """A number that changes whenever a request or the total may have changed."""
 
     def total(self) -> Amounts:

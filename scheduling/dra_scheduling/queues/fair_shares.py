@@ -64,7 +64,7 @@ class FairShares:
     @property
     def revisions(self) -> object:
         """A value that changes whenever the shares may have changed."""
-        return self._tree.revision, self._charges.requested_revision, self._tree.usage
+        return self._tree.revision, self._charges.revision, self._tree.usage
 
     def current(self) -> ShareTable:
         """Return the shares as the cluster is now. Ask before a trial evicts pods, since that lowers requests."""

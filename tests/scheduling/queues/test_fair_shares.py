@@ -160,7 +160,7 @@ def test_shares_are_kept_until_an_input_changes() -> None:
     shares = FairShares(tree, charges)
     first = shares.current()
 
-    charges.requested_revision += 1
+    charges.revision += 1
     tree.apply(queue("a", display_name="Team A"))
     assert shares.current() is first
 

@@ -38,7 +38,7 @@ def tree_of(*objects: Queue | QueueUsage) -> QueueTree:
 class GivenCharges:
     """Implements `QueueCharges` with figures by leaf. Everything is preemptible, and nothing terminates."""
 
-    requested_revision = 0
+    revision = 0
 
     def __init__(self, tree: QueueTree, total: Units, held: Mapping[str, Units], pending: Mapping[str, Units]) -> None:
         self._total = nano(total)

@@ -17,6 +17,8 @@ OF_CLUSTER = {
     "ResourceSlice": SLICES,
     "DeviceClass": CLASSES,
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",
+    "Queue": "scheduling.run.ai/v2/queues",
+    "QueueUsage": "dra-scheduler.dev/v1alpha1/queueusages",
     "RuntimeClass": "node.k8s.io/v1/runtimeclasses",
     "PersistentVolume": VOLUMES,
     "StorageClass": "storage.k8s.io/v1/storageclasses",
