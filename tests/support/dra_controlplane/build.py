@@ -7,15 +7,15 @@ cache when it is whole. Run as ``python -m dra_controlplane.build``.
 
 import hashlib
 import os
-import re
 import sys
 from dataclasses import dataclass
 from pathlib import Path
 
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import GoProgram, build_missing, cache_root
+from dra_controlplane.go_build import GoProgram, build_missing, cache_root, pinned_version
 
 DEFAULT_VERSION = "1.37"
+KUBERNETES = "k8s.io/kubernetes"
 HOME = Path(__file__).parents[2] / "controlplane"
 PACKAGES = {
     "etcd": "go.etcd.io/etcd/server/v3",
@@ -56,11 +56,8 @@ def chosen_module() -> Module:
     if not (source / "go.mod").is_file():
         known = ", ".join(sorted(folder.name.removeprefix("v") for folder in HOME.glob("v*")))
         raise ControlPlaneError(f"DRA_KUBERNETES={wanted}: there is no such version here, only {known}")
-    pinned = re.search(r"k8s\.io/kubernetes (v\S+)", (source / "go.mod").read_text())
-    if pinned is None:
-        raise ControlPlaneError(f"{source / 'go.mod'} does not pin k8s.io/kubernetes")
     digest = hashlib.sha256((source / "go.sum").read_bytes()).hexdigest()[:16]
-    version = pinned[1]
+    version = pinned_version(source, KUBERNETES)
     return Module(source=source, version=version, cache=cache_root() / f"control-plane-{version}-{digest}")
 
 

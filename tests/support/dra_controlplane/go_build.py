@@ -1,10 +1,11 @@
-"""Builds programs from pinned Go modules into the cache: those of the control plane, the node and the oracle.
+"""Builds programs from pinned Go modules into the cache: those of the control plane, the node and the oracles.
 
 A program appears under its name only when it is complete, so an interrupted build is simply continued by the next.
 """
 
 import fcntl
 import hashlib
+import json
 import os
 import re
 import subprocess
@@ -87,6 +88,28 @@ def only_one_builder(folder: Path, say: Say) -> Iterator[None]:
             say("another process is building already, waiting for it")
             fcntl.flock(lock, fcntl.LOCK_EX)
         yield
+
+
+def pinned_version(module: Path, dependency: str) -> str:
+    """The version of a dependency in a module's go.mod. Raises `BuildError` if it is not there."""
+    pinned = re.search(rf"{re.escape(dependency)} (v\S+)", (module / "go.mod").read_text())
+    if pinned is None:
+        raise BuildError(f"{module / 'go.mod'} does not pin {dependency}")
+    return pinned[1]
+
+
+def download_sources(module: Path, dependency: str) -> Path:
+    """The read-only folder of a module's dependency in Go's module cache.
+
+    Raises:
+        ControlPlaneError: there is no Go.
+        BuildError: the download failed.
+    """
+    command = [str(find_or_install_go(_needed_go(module), cache_root())), "mod", "download", "-json", dependency]
+    done = subprocess.run(command, cwd=module, env=os.environ | GO_ENVIRONMENT, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise BuildError(f"download of {dependency} failed:\n{done.stdout}{done.stderr}")
+    return Path(json.loads(done.stdout)["Dir"])
 
 
 def _needed_go(module: Path) -> tuple[int, ...]:

@@ -56,7 +56,7 @@ def resources(folder: Path) -> Iterator[Json]:
 
 
 def _documents(path: Path) -> list[Json]:
-    return [document for document in yaml.safe_load_all(path.read_text()) if document]
+    return [document for document in yaml.load_all(path.read_text(), yaml.CSafeLoader) if document]
 
 
 def _is_served(api: ApiClient, name: str) -> bool:

@@ -180,13 +180,7 @@ class ControlPlane:
 
     def kubeconfig_for_service_account(self, namespace: str, name: str) -> Path:
         """A kubeconfig with a fresh token of a service account that exists, good for a day."""
-        path = path_of("v1/serviceaccounts", name, namespace=namespace, subresource="token")
-        request = {
-            "apiVersion": "authentication.k8s.io/v1",
-            "kind": "TokenRequest",
-            "spec": {"expirationSeconds": TOKEN_SECONDS},
-        }
-        token = self.client().request("POST", path, request)["status"]["token"]
+        token = service_account_token(self.client(), namespace, name)
         target = self.folder / f"{namespace}-{name}.kubeconfig"
         return kubeconfig.write_for_token(target, url=self.url, ca=self.ca, token=token)
 
@@ -252,6 +246,17 @@ def _failure(component: Component, what: str) -> Exception:
     if "address already in use" in tail:
         return _PortLostError(component.name)
     return ControlPlaneError(f"{what}; the end of its log:\n{tail}")
+
+
+def service_account_token(api: ApiClient, namespace: str, name: str) -> str:
+    """A fresh token of a service account that exists, good for a day."""
+    path = path_of("v1/serviceaccounts", name, namespace=namespace, subresource="token")
+    request = {
+        "apiVersion": "authentication.k8s.io/v1",
+        "kind": "TokenRequest",
+        "spec": {"expirationSeconds": TOKEN_SECONDS},
+    }
+    return str(api.request("POST", path, request)["status"]["token"])
 
 
 def free_port() -> int:

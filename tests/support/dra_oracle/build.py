@@ -1,14 +1,15 @@
-"""Builds the Go program around Kubernetes' allocator, once, into the folder where the control plane is kept too.
+"""Builds the Go programs around Kubernetes' allocator and kube-scheduler's plugins, once, into the cache.
 
 Run as ``python -m dra_oracle.build``.
 """
 
-import re
 import sys
 from pathlib import Path
 
+from dra_controlplane.build import KUBERNETES, VERSION_STAMP
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import BuildError, GoProgram, build_missing, cache_root, source_digest
+from dra_controlplane.go_build import BuildError, GoProgram, build_missing, cache_root, pinned_version, source_digest
+from dra_upstream.build import UPSTREAM_MODULE
 
 SOURCE = Path(__file__).parents[2] / "oracle/go"
 NAME = "dra-oracle"
@@ -24,10 +25,7 @@ class GoMissingError(OracleError):
 
 def allocator_version(source: Path = SOURCE) -> str:
     """The version of Kubernetes' allocator that is asked."""
-    pinned = re.search(r"k8s\.io/dynamic-resource-allocation (v\S+)", (source / "go.mod").read_text())
-    if pinned is None:
-        raise OracleError(f"{source / 'go.mod'} does not pin k8s.io/dynamic-resource-allocation")
-    return pinned[1]
+    return pinned_version(source, "k8s.io/dynamic-resource-allocation")
 
 
 def build_program(source: Path = SOURCE) -> Path:
@@ -38,15 +36,26 @@ def build_program(source: Path = SOURCE) -> Path:
         OracleError: the build failed.
     """
     target = cache_root() / f"oracle-{allocator_version(source)}-{source_digest(source)}" / NAME
-    program = GoProgram(target=target, module=source, package=".")
+    return _built(GoProgram(target=target, module=source, package="."))
+
+
+def build_plugins() -> Path:
+    """The program around kube-scheduler's plugins; seconds to build after the control plane. Raises as above."""
+    version = pinned_version(UPSTREAM_MODULE, KUBERNETES)
+    target = cache_root() / f"plugins-{version}-{source_digest(UPSTREAM_MODULE)}" / "scheduler-plugins"
+    stamp = f"{VERSION_STAMP}{version}"
+    return _built(GoProgram(target=target, module=UPSTREAM_MODULE, package="./plugins", link_flags=stamp))
+
+
+def _built(program: GoProgram) -> Path:
     try:
         build_missing([program], lambda line: print(f"oracle: {line}", file=sys.stderr, flush=True))
     except BuildError as error:
         raise OracleError(str(error)) from error
     except ControlPlaneError as error:
         raise GoMissingError(str(error)) from error
-    return target
+    return program.target
 
 
 if __name__ == "__main__":
-    print(build_program())
+    print(build_program(), build_plugins(), sep="\n")

@@ -1,0 +1,1 @@
+"""Kubernetes' own integration tests, run against the operator as a black box."""
