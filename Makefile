@@ -9,7 +9,7 @@ TOOLS := PYTHONPATH=$(CURDIR)/tests/support
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit e2e node lint fmt bench oracle answers run control-plane clean
+.PHONY: help sync lock demo test test-unit e2e node lint fmt bench oracle upstream-tests answers run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -67,8 +67,12 @@ fmt: sync ## rewrite what ruff can mend
 bench: control-plane ## measure speed and memory beside kube-scheduler (ONLY=decisions,pod-rules,binds,binds-plain,binds-spread,binds-anti-affinity,start-up,operator-memory,allocator,candidates,planning,disruption,gate)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(BENCH)
 
-oracle: sync ## compare the allocator with Kubernetes' own on WORLDS=10000 random worlds (SEED=0)
+oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)
 	@$(TOOLS) $(PY) -m dra_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)
+	@$(TOOLS) $(PY) -m dra_pod_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)
+
+upstream-tests: control-plane ## run Kubernetes' own integration tests against the operator (ONLY=quick, or names of tests)
+	@$(TOOLS) $(PY) -m dra_upstream $(ONLY)
 
 answers: sync ## compare what dra simulate and check answer with another commit (AGAINST=HEAD; FOLDERS of more manifests)
 	@$(TOOLS) $(PY) -m dra_oracle.answers $(or $(AGAINST),HEAD) $(FOLDERS) --worlds $(or $(WORLDS),500)

@@ -1,6 +1,6 @@
 """Plays a case of the catalogue on a real `Scheduler`, and lists where it differs from what the case expects."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import msgspec
 
@@ -34,9 +34,14 @@ class Raising(SilentReporter):
 
 
 def settings_of(entry: Entry) -> SchedulerSettings:
-    """Return the settings of a case; the profile is `kube` unless it names another."""
-    settings = msgspec.convert({"profile": "kube", **entry.settings}, SchedulerSettings)
-    return msgspec.structs.replace(settings, features=Features.of(entry.features))
+    """Return the settings of a case."""
+    return kube_settings(entry.settings, entry.features)
+
+
+def kube_settings(fields: Mapping[str, object], gates: Mapping[str, bool]) -> SchedulerSettings:
+    """Return settings from their fields in camelCase; the profile is `kube` unless they name another."""
+    settings = msgspec.convert({"profile": "kube", **fields}, SchedulerSettings)
+    return msgspec.structs.replace(settings, features=Features.of(gates))
 
 
 def differences(entry: Entry) -> Iterator[str]:

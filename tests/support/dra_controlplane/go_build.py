@@ -106,7 +106,9 @@ def download_sources(module: Path, dependency: str) -> Path:
         BuildError: the download failed.
     """
     command = [str(find_or_install_go(_needed_go(module), cache_root())), "mod", "download", "-json", dependency]
-    done = subprocess.run(command, cwd=module, env=os.environ | GO_ENVIRONMENT, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        command, cwd=module, env=os.environ | GO_ENVIRONMENT, capture_output=True, text=True, check=False
+    )
     if done.returncode != 0:
         raise BuildError(f"download of {dependency} failed:\n{done.stdout}{done.stderr}")
     return Path(json.loads(done.stdout)["Dir"])

@@ -82,15 +82,13 @@ class Question(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     selections: bool
 
 
-class Kubernetes:
-    """The running program; a context manager."""
+class GoProcess:
+    """A running program that answers each line of JSON with one; a context manager."""
 
     __slots__ = ("_process",)
 
-    def __init__(self, program: Path | None = None) -> None:
-        self._process = subprocess.Popen(
-            [*guarded(), str(program or build_program())], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        )
+    def __init__(self, program: Path) -> None:
+        self._process = subprocess.Popen([*guarded(), str(program)], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def __enter__(self) -> Self:
         return self
@@ -100,6 +98,24 @@ class Kubernetes:
     ) -> None:
         self._process.kill()
         self._process.communicate()
+
+    def exchange(self, question: object) -> bytes:
+        """The line that answers a question. Raises `OracleError` if the program ended."""
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        self._process.stdin.write(msgspec.json.encode(question) + b"\n")
+        self._process.stdin.flush()
+        line = self._process.stdout.readline()
+        if not line:
+            raise OracleError(f"the Go program ended with {self._process.wait()}")
+        return bytes(line)
+
+
+class Kubernetes(GoProcess):
+    """The running allocator."""
+
+    def __init__(self, program: Path | None = None) -> None:
+        super().__init__(program or build_program())
 
     def ask(self, world: World, limit_milliseconds: int = LIMIT_MILLISECONDS) -> Answer:
         """What the allocator makes of the world's claims on its node, and what each request selects."""
@@ -112,14 +128,7 @@ class Kubernetes:
         )
 
     def _answer(self, question: Question) -> Answer:
-        assert self._process.stdin is not None
-        assert self._process.stdout is not None
-        self._process.stdin.write(msgspec.json.encode(question) + b"\n")
-        self._process.stdin.flush()
-        line = self._process.stdout.readline()
-        if not line:
-            raise OracleError(f"the Go program ended with {self._process.wait()}")
-        answer = msgspec.json.decode(line, type=Answer)
+        answer = msgspec.json.decode(self.exchange(question), type=Answer)
         if answer.verdict == "invalid":
             raise OracleError(f"Kubernetes cannot read this world: {answer.error}")
         return answer

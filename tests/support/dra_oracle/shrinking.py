@@ -1,7 +1,9 @@
 """Smaller worlds with the same difference."""
 
 import copy
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from itertools import islice
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -40,24 +42,38 @@ OPTIONAL = frozenset(
 NAMED = frozenset({"attributes", "capacity", "counters", "consumedCapacity", "requests"})
 MOST_TRIES = 4_000
 
+W = TypeVar("W")
+JsonPath = tuple[object, ...]
+
 
 def smallest(world: World, is_still_wrong: Callable[[World], bool]) -> World:
-    """A world from which nothing can be left out any more without losing the difference (within `MOST_TRIES`)."""
-    tries = 0
-    was_found = True
-    while was_found:
-        was_found = False
-        for smaller in _smaller(world):
+    """A world of devices from which nothing can be left out any more without losing the difference."""
+    return shrink(world, _smaller, is_still_wrong)
+
+
+def shrink(world: W, smaller: Callable[[W], Iterable[W]], is_still_wrong: Callable[[W], bool]) -> W:
+    """A world that is wrong while none of its smaller ones is, or the smallest found within `MOST_TRIES`."""
+    tries = start = 0
+    while tries < MOST_TRIES:
+        # What could not be left out before seldom can now, so it is tried again only in the next pass.
+        for position, candidate in islice(enumerate(smaller(world)), start, None):
             tries += 1
-            if tries > MOST_TRIES:
-                return world
-            if _is_wrong(smaller, is_still_wrong):
-                world, was_found = smaller, True
+            if _is_wrong(candidate, is_still_wrong):
+                world, start = candidate, position
                 break
+        else:
+            if start == 0:
+                break
+            start = 0
     return world
 
 
-def _is_wrong(world: World, is_still_wrong: Callable[[World], bool]) -> bool:
+def with_one_part_less(plain: Json, is_optional: Callable[[JsonPath], bool]) -> Iterator[Json]:
+    """Copies that each lack one optional field or list item, the largest things first."""
+    return (_without(plain, path) for path in sorted(_paths(plain), key=len) if is_optional(path))
+
+
+def _is_wrong(world: W, is_still_wrong: Callable[[W], bool]) -> bool:
     try:
         return is_still_wrong(world)
     except Exception:  # noqa: BLE001  whatever became of the world, it is not the difference that was looked for
@@ -67,9 +83,7 @@ def _is_wrong(world: World, is_still_wrong: Callable[[World], bool]) -> bool:
 def _smaller(world: World) -> Iterator[World]:
     yield from _without_slices(world)
     plain = msgspec.json.decode(msgspec.json.encode(world))
-    for path in list(_droppable(plain)):
-        other = copy.deepcopy(plain)
-        _drop(other, path)
+    for other in with_one_part_less(plain, _is_optional):
         yield msgspec.convert(other, World)
     for path in list(_counts(plain)):
         other = copy.deepcopy(plain)
@@ -90,20 +104,20 @@ def _one_less(piece: Json) -> Json:
     return {**piece, "spec": {**piece["spec"], "pool": fewer}}
 
 
-def _droppable(value: object, path: tuple[object, ...] = ()) -> Iterator[tuple[object, ...]]:
-    """Paths of what can be left out, the largest things first."""
-    if isinstance(value, dict):
-        is_named = bool(path) and path[-1] in NAMED
-        yield from ((*path, key) for key in value if key in OPTIONAL or is_named)
-        for key, item in value.items():
-            yield from _droppable(item, (*path, key))
-    elif isinstance(value, list) and path != ("features",):
-        yield from ((*path, number) for number in range(len(value)))
-        for number, item in enumerate(value):
-            yield from _droppable(item, (*path, number))
+def _is_optional(path: JsonPath) -> bool:
+    if isinstance(path[-1], int):
+        return path[0] != "features"
+    return path[-1] in OPTIONAL or (len(path) > 1 and path[-2] in NAMED)
 
 
-def _counts(value: object, path: tuple[object, ...] = ()) -> Iterator[tuple[object, ...]]:
+def _paths(value: object, path: JsonPath = ()) -> Iterator[JsonPath]:
+    if isinstance(value, dict | list):
+        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+            yield (*path, key)
+            yield from _paths(item, (*path, key))
+
+
+def _counts(value: object, path: JsonPath = ()) -> Iterator[JsonPath]:
     if isinstance(value, dict):
         if value.get("count", 0) > 1:
             yield (*path, "count")
@@ -114,12 +128,18 @@ def _counts(value: object, path: tuple[object, ...] = ()) -> Iterator[tuple[obje
             yield from _counts(item, (*path, number))
 
 
-def _at(value: object, path: tuple[object, ...]) -> Json:
+def _at(value: object, path: JsonPath) -> Json:
     for step in path:
         value = value[step]  # type: ignore[index]  # steps fit the values that they were found in
     return value  # type: ignore[return-value]
 
 
-def _drop(value: object, path: tuple[object, ...]) -> None:
-    holder = _at(value, path[:-1])
-    del holder[path[-1]]  # type: ignore[arg-type]
+def _without(plain: Json, path: JsonPath) -> Json:
+    """Copies only what is on the path."""
+    holder: Any = copy.copy(plain)
+    result: Json = holder
+    for step in path[:-1]:
+        holder[step] = copy.copy(holder[step])
+        holder = holder[step]
+    del holder[path[-1]]
+    return result

@@ -22,7 +22,9 @@ from dra_upstream.selection import PASSED, read_selection
 def main() -> int:
     """Runs the tests and prints their results; the exit status."""
     parser = argparse.ArgumentParser(prog="python -m dra_upstream", description=__doc__.partition("\n")[0])
-    parser.add_argument("tests", nargs="*", default=["all"], help="all (default), quick, or names as go test prints them")
+    parser.add_argument(
+        "tests", nargs="*", default=["all"], help="all (default), quick, or names as go test prints them"
+    )
     parser.add_argument("--jobs", type=int, default=2, help="how many tests run at the same time (default 2)")
     options = parser.parse_args()
     selection = read_selection()

@@ -5,7 +5,15 @@ import tempfile
 from pathlib import Path
 
 from dra_controlplane.build import KUBERNETES, VERSION_STAMP
-from dra_controlplane.go_build import GoProgram, Say, build_missing, cache_root, download_sources, pinned_version, source_digest
+from dra_controlplane.go_build import (
+    GoProgram,
+    Say,
+    build_missing,
+    cache_root,
+    download_sources,
+    pinned_version,
+    source_digest,
+)
 from dra_upstream.patches import patched_sources
 
 UPSTREAM_MODULE = Path(__file__).parents[2] / "upstream/go"
@@ -25,5 +33,7 @@ def build_tests(say: Say) -> Path:
             (module / path).parent.mkdir(parents=True, exist_ok=True)
             (module / path).write_text(text)
         target = cache_root() / f"upstream-{version}-{source_digest(module)}" / "integration-tests"
-        build_missing([GoProgram(target=target, module=module, package=".", link_flags=f"{VERSION_STAMP}{version}")], say)
+        build_missing(
+            [GoProgram(target=target, module=module, package=".", link_flags=f"{VERSION_STAMP}{version}")], say
+        )
     return target

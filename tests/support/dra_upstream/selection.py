@@ -49,11 +49,12 @@ def is_within(name: str, parent: str) -> bool:
 def results_of(output: str, wanted: Sequence[str]) -> dict[str, str]:
     """PASS, FAIL, SKIP or NO RESULT by test, from the output of -test.v.
 
-    A test with subtests is listed only if they all passed and it did not. NO RESULT is for a test that never ended, and
+    A test with subtests is listed only if they all passed and it did not. NO RESULT is for a run that crashed, and
     for a name that matches no test.
     """
-    results = dict.fromkeys(re.findall(r"^=== RUN +(\S+)", output, re.MULTILINE), NO_RESULT)
-    results |= {name: word for word, name in re.findall(r"^ *--- (PASS|FAIL|SKIP): (\S+)", output, re.MULTILINE)}
+    if not re.search(r"^(PASS|FAIL)$", output, re.MULTILINE):
+        return dict.fromkeys(wanted, NO_RESULT)
+    results = {name: word for word, name in re.findall(r"^ *--- (PASS|FAIL|SKIP): (\S+)", output, re.MULTILINE)}
     results |= {name: NO_RESULT for name in wanted if not any(is_within(other, name) for other in results)}
 
     def is_listed(name: str) -> bool:

@@ -7,6 +7,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 	fwk "k8s.io/kube-scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/framework"
+	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/volumebinding"
 )
 
 // evaluation is one scheduling cycle without its choice of a node.
@@ -15,20 +16,33 @@ type evaluation struct {
 	Refusals map[string]map[string]string `json:"refusals"`
 	// Scores has every feasible node: the weighted score of each plugin that was not skipped.
 	Scores map[string]map[string]int64 `json:"scores"`
+	// Weights has every plugin that scores.
+	Weights map[string]int32 `json:"weights"`
+	// Provisions are by node.
+	Provisions map[string][]provision `json:"provisions,omitempty"`
 }
 
-func (p *profile) evaluate(pod *v1.Pod) (*evaluation, error) {
+func (p *profile) evaluate(pod *v1.Pod, refused map[string]string) (*evaluation, error) {
 	ctx, state := context.Background(), framework.NewCycleState()
 	nodes, err := p.snapshot.NodeInfos().List()
 	if err != nil {
 		return nil, err
 	}
-	result := &evaluation{Refusals: map[string]map[string]string{}}
+	result := &evaluation{Refusals: map[string]map[string]string{}, Weights: map[string]int32{}}
+	for _, plugin := range p.framework.ListPlugins().Score.Enabled {
+		result.Weights[plugin.Name] = plugin.Weight
+	}
 	for _, node := range nodes {
 		result.Refusals[node.Node().Name] = map[string]string{}
 	}
+	for name, plugin := range refused {
+		result.Refusals[name][plugin] = "decided otherwise"
+	}
 	// RunFilterPlugins stops at the first refusal. The framework hands out its plugins only as enqueue extensions.
 	for _, plugin := range p.framework.EnqueueExtensions() {
+		if volumes, isVolumeBinding := plugin.(*volumebinding.VolumeBinding); isVolumeBinding {
+			result.Provisions = provisionsOf(volumes.Binder, pod, nodes)
+		}
 		if filter, isFilter := plugin.(fwk.FilterPlugin); isFilter {
 			for name, message := range refusedBy(ctx, filter, state, pod, nodes) {
 				result.Refusals[name][filter.Name()] = message

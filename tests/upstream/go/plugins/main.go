@@ -21,6 +21,8 @@ type question struct {
 	Configuration configuration
 	Objects       []json.RawMessage
 	Pod           *v1.Pod
+	// Refused names a plugin by node that is taken to refuse it, so that the other nodes are scored without it.
+	Refused map[string]string
 }
 
 type answer struct {
@@ -72,5 +74,5 @@ func resultOf(q question, known profiles) (any, error) {
 	if err := p.load(objects); err != nil {
 		return nil, err
 	}
-	return p.evaluate(q.Pod)
+	return p.evaluate(q.Pod, q.Refused)
 }

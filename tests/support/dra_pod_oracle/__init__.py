@@ -1,0 +1,1 @@
+"""Compares the rules for pods with kube-scheduler's own plugins."""
