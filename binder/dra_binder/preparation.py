@@ -74,7 +74,8 @@ def check_readiness(claims: Iterable[ResourceClaim], now: str, timeout: float) -
             left = timeout - seconds_between(allocation.allocation_timestamp, now)
             if left <= 0:
                 told = in_short(missing)
-                return GiveUp(f"not ready {timeout:g} s after the allocation: {told}", spoiled=(allocation,))
+                reason = f"device binding timeout: not ready {timeout:g} s after the allocation: {told}"
+                return GiveUp(reason, spoiled=(allocation,))
             seconds.append(max(left, SHORTEST_WAIT))
         waits += missing
     return NotReady(f"waiting for {in_short(waits)}", min(seconds, default=None)) if waits else None

@@ -140,7 +140,7 @@ async def test_time_runs_out_from_the_allocation_on(world: World) -> None:
     ending = await world.run(value)
 
     assert isinstance(ending, Failed)
-    assert ending.reason.startswith("not ready 600 s after the allocation: ")
+    assert ending.reason.startswith("device binding timeout: not ready 600 s after the allocation: ")
     assert world.server.clock.seconds == TIMEOUT
     assert_nothing_left(world)
 
