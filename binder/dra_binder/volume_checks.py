@@ -8,7 +8,7 @@ import msgspec
 from dra_binder.plan import Plan, PlannedVolume
 from dra_binder.ports import View
 from dra_binder.stops import GiveUp
-from dra_scheduling.model.persistent_volumes import LOST, PersistentVolume, PersistentVolumeClaim
+from dra_scheduling.model.persistent_volumes import BOUND, LOST, PersistentVolume, PersistentVolumeClaim
 
 
 class ObservedVolume(msgspec.Struct, frozen=True):
@@ -20,8 +20,8 @@ class ObservedVolume(msgspec.Struct, frozen=True):
 
     @property
     def is_bound(self) -> bool:
-        """Whether the binding is complete."""
-        return self.claim.is_bound and self.volume is not None
+        """Whether the binding is complete. The phase is written last, and kubelet fails to mount until then."""
+        return self.claim.is_bound and self.claim.status.phase == BOUND and self.volume is not None
 
     @property
     def is_reserved(self) -> bool:

@@ -28,14 +28,14 @@ OBJECTS: dict[str, tuple[type[Stored], ObjectKey]] = {
     **{name: (PersistentVolumeClaim, ObjectKey(NAMESPACE, name)) for name in ("cache", "data")},
     **{name: (PersistentVolume, ObjectKey("", name)) for name in ("local", "provisioned")},
 }
-COMPLETED = {"annotations": {BIND_COMPLETED: "yes"}}
+COMPLETED = {"metadata": {"annotations": {BIND_COMPLETED: "yes"}}, "status": {"phase": "Bound"}}
 CONTROLLER_STEPS: dict[str, Json] = {
     "bind cache": {
         "local": {"status": {"phase": "Bound"}},
-        "cache": {"metadata": COMPLETED, "spec": {"volumeName": "local"}},
+        "cache": {**COMPLETED, "spec": {"volumeName": "local"}},
     },
     "provision": {"provisioned": csi_volume("provisioned", "fast", "csi.example.com")},
-    "bind data": {"data": {"metadata": COMPLETED, "spec": {"volumeName": "provisioned"}}},
+    "bind data": {"data": {**COMPLETED, "spec": {"volumeName": "provisioned"}}},
 }
 UNTIL_WAITING = [
     "update resourceclaims",

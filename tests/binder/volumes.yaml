@@ -163,3 +163,7 @@
   before: [*sharing]
   fails: timed out
   writes: [local, data, data, local]
+- name: a claim is awaited until its phase is Bound
+  before: [bind cache, provision, bind data, {data: {status: {phase: Pending}}}]
+  fails: timed out after 600 s waiting for PVC "data"
+  writes: []

@@ -17,6 +17,7 @@ READ_WRITE_ONCE_POD = "ReadWriteOncePod"
 FILESYSTEM = "Filesystem"
 STORAGE = "storage"
 AVAILABLE = "Available"
+BOUND = "Bound"
 LOST = "Lost"
 
 
