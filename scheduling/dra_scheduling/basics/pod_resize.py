@@ -61,8 +61,12 @@ def held_resources(pod: Pod, of_claims: Claims = ()) -> HeldResources:
 
 
 def incoming_surplus(pod: Pod, requests: Resources) -> tuple[int, int]:
-    """Return the `surplus` of the pod that is being scheduled, in which every container gets the defaults."""
-    return _surplus(_held(pod, (), SCORING_DEFAULTS), requests)
+    """Return the `surplus` of the pod that is being scheduled, in which every container gets the defaults.
+
+    It may be negative: kube-scheduler 1.37 leaves the pod-level requests of this pod out of LeastAllocated.
+    """
+    total = taken_by_containers(pod, lambda one: {**SCORING_DEFAULTS, **container_requests(one)})
+    return _surplus(with_overhead(total, pod), requests)
 
 
 def _held(pod: Pod, of_claims: Claims, defaults: Amounts) -> Resources:

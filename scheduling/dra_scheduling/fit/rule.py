@@ -144,6 +144,8 @@ class ResourceRule(Rule[Prepared]):
     """Whether it reads only allocatable and free resources, so that nodes with equal ones share its result."""
     is_prerequisite: ClassVar[bool] = False
     """Whether later rules build on its result, so that even an explanation ends at its refusal."""
+    needs_prerequisites: ClassVar[bool] = True
+    """False for a rule that an explanation can still ask after such a refusal."""
 
     def fit(self, prepared: Prepared, host: ResourceHost) -> Sequence[Refusal]:
         """Narrow the host to the machines that pass; return all reasons if none does."""

@@ -175,11 +175,12 @@ def resource_refusals(
     checks: Iterable[ResourceCheck], host: ResourceHost
 ) -> Iterator[tuple[ResourceRule[Any], Refusal]]:
     """Yield every refusal of the resource rules, each with its rule."""
+    has_prerequisites = True
     for rule, prepared in checks:
-        found = rule.fit(prepared, host)
+        found = rule.fit(prepared, host) if has_prerequisites or not rule.needs_prerequisites else ()
         yield from ((rule, refusal) for refusal in found)
         if found and rule.is_prerequisite:
-            return
+            has_prerequisites = False
 
 
 def first_resource_refusal(checks: Iterable[ResourceCheck], host: ResourceHost) -> Refusal | None:

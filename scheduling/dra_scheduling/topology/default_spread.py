@@ -65,7 +65,11 @@ class DefaultSpread:
         services = (self._selectors[Service, key] for key in self._services.candidates(pod))
         found = [one for selector in services if holds(selector, meta.labels) for one in selector]
         if owner is not None and (kind := CONTROLLERS.get((owner.api_version, owner.kind))):
-            found += self._selectors.get((kind, ObjectKey(meta.namespace, owner.name)), ())
+            of_owner = self._selectors.get((kind, ObjectKey(meta.namespace, owner.name)), ())
+            if kind is ReplicationController:
+                # Its selector is a map like those of Services, and is merged over them.
+                found = [one for one in found if all(one.key != other.key for other in of_owner)]
+            found += of_owner
         return _terms(self._constraints, meta.namespace, tuple(found)) if found else NO_TERMS
 
 

@@ -37,3 +37,6 @@ cases:
   nodes: {a: *skipping}
   refuses: feature DRAOptionalNodeOperations is off
   then: []
+- name: a missing feature is reported beside a missing extended resource
+  pod: {container: *restarts, asks: {example.com/fpga: 1}}
+  fits: [one, two]

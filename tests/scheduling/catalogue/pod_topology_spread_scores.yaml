@@ -108,3 +108,10 @@ cases:
   pod: {labels: *both, spread: [{<<: *zone, of: {}, matchLabelKeys: [web]}, {<<: *host, of: {}, matchLabelKeys: [db]}]}
   scores: &narrowed {a: 60, b: 20, x: 60, y: 100}
   then: [{pod: {spread: [*zone, {<<: *host, matchLabelKeys: [db]}]}, scores: *narrowed}]
+- name: a ReplicationController's label replaces the same label of a Service
+  nodes: {a: {}, b: {}, x: {}, y: {}}
+  objects:
+    service: {<<: *service, spec: {selector: {web: debug}}}
+    rc: {<<: *service, kind: ReplicationController}
+  pod: {labels: {web: debug}, metadata: {ownerReferences: [{<<: *owner, apiVersion: v1, kind: ReplicationController}]}}
+  scores: *by_default

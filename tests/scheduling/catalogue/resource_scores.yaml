@@ -44,3 +44,7 @@ cases:
   - {nodes: {b: {memory: 50Gi}}, scores: {a: 73, b: 70}}
   - {nodes: *equal, pods: {x: {cpu: 10}, z: null}, pod: {cpu: 0, memory: 20Gi}, scores: {a: 100, b: 50}}
   - {pod: {cpu: null, memory: null}, scores: {a: 0, b: 0}}
+- name: the incoming pod is scored by its containers, not by its pod-level requests
+  plugin: NodeResourcesFit
+  pod: {cpu: 3, memory: 5Gi, spec: {resources: {requests: {cpu: 4, memory: 8Gi}}}}
+  scores: {a: 37, b: 50}
