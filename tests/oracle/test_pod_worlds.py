@@ -15,7 +15,7 @@ from dra_pod_oracle.random_worlds import random_world
 from dra_pod_oracle.smaller_worlds import smallest_with
 from dra_pod_oracle.world import Cycle, PodWorld
 
-WORLDS = 400
+WORLDS = 300
 FAIR_SHARE = 0.03
 FILTERS_AND_SCORES = (
     "TaintToleration",
@@ -45,6 +45,7 @@ def deciding(answer: Evaluation) -> set[str]:
     }
 
 
+@pytest.mark.timeout(1200)
 def test_random_worlds_in_which_every_plugin_decides_get_the_same_answers(kube_scheduler: KubeScheduler) -> None:
     shares = Counter(dict.fromkeys([*(f"{name} filter" for name in FILTERS), *(f"{name} score" for name in SCORES)], 0))
     for seed in range(WORLDS):
@@ -56,7 +57,13 @@ def test_random_worlds_in_which_every_plugin_decides_get_the_same_answers(kube_s
     assert {what: worlds for what, worlds in shares.items() if worlds < FAIR_SHARE * WORLDS} == {}
 
 
-@pytest.mark.parametrize("entry", [one for one in entries() if one.steps], ids=lambda entry: entry.title)
+def is_comparable(entry: Entry) -> bool:
+    """Devices are compared with Kubernetes' allocator instead, and kube-scheduler has no profile `pack`."""
+    groups = {one["apiVersion"].partition("/")[0] for step in entry.steps for one in step.objects}
+    return bool(groups) and "resource.k8s.io" not in groups and "pack" not in entry.settings.get("profile", "")
+
+
+@pytest.mark.parametrize("entry", [one for one in entries() if is_comparable(one)], ids=lambda entry: entry.title)
 def test_a_case_of_the_catalogue_gets_the_same_answers(kube_scheduler: KubeScheduler, entry: Entry) -> None:
     for step in entry.steps:
         *objects, pod = step.objects

@@ -118,8 +118,8 @@ def _of_scores(ours: OurAnswer, theirs: Evaluation) -> Iterator[Difference]:
         return
     for node, expected in theirs.scores.items():
         found = ours.scores[node]
-        for plugin in sorted({*expected, *found.by_plugin}):
-            score, wanted = found.by_plugin.get(plugin, 0), expected.get(plugin, 0) // theirs.weights.get(plugin, 1)
+        for plugin in sorted(theirs.weights):
+            score, wanted = found.by_plugin.get(plugin, 0), expected.get(plugin, 0) // theirs.weights[plugin]
             if score != wanted:
                 yield Difference(f"{plugin} score", f"{score} for {node}, kube-scheduler {wanted}")
         if found.total != sum(expected.values()):

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_oracle.world import Json
 from dra_pod_oracle.kube_scheduler import Evaluation, KubeScheduler, Question
-from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE, key_of, of_kind
+from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE, key_of, manifest, of_kind
 from kube_cel.quantity import Quantity
 
 Restatement = Callable[[Question, Evaluation], Question]
@@ -29,6 +29,13 @@ def as_decided(kube: KubeScheduler, question: Question) -> tuple[Evaluation, tup
         if answer != before:
             names.append(name)
     return answer, tuple(names)
+
+
+def _add_namespaces(question: Question, _: Evaluation) -> Question:
+    for name in {pod["metadata"]["namespace"] for pod in of_kind(question.objects, "Pod")}:
+        namespace = manifest("v1", "Namespace", name, labels={"kubernetes.io/metadata.name": name})
+        question.objects.setdefault(key_of(namespace), namespace)
+    return question
 
 
 def _forget_deleted_nodes(question: Question, _: Evaluation) -> Question:
@@ -92,8 +99,8 @@ def _selected_node(question: Question, claim: Json) -> Json | None:
     return question.objects.get(("Node", "", _annotations(claim).get(SELECTED_NODE, "")))
 
 
-def _annotations(manifest: Json) -> dict[str, str]:
-    annotations: dict[str, str] = manifest["metadata"].get("annotations", {})
+def _annotations(claim: Json) -> dict[str, str]:
+    annotations: dict[str, str] = claim["metadata"].get("annotations", {})
     return annotations
 
 
@@ -102,6 +109,7 @@ def _bytes(quantity: str) -> int:
 
 
 DECISIONS: dict[str, Restatement] = {
+    "unknown-namespace": _add_namespaces,
     "deleted-selected-node": _forget_deleted_nodes,
     "claim-mounted-twice": _mount_each_claim_once,
     "foreign-ephemeral-claim": _let_bound_pods_own_their_claims,

@@ -8,6 +8,7 @@ from dra_oracle.build import OracleError, build_plugins
 from dra_oracle.kubernetes import GoProcess
 from dra_oracle.world import Json
 from dra_pod_oracle.world import Objects, PodWorld
+from dra_scheduling.basics.scoring import StorageFit, scoring_named
 
 GATES = {
     "TaintTolerationComparisonOperators": False,
@@ -82,6 +83,15 @@ def _profile(settings: Json) -> Json:
     affinity = dict(settings.get("topologyArgs", {}))
     constraints = affinity.pop("defaultConstraints", None)
     spread = {} if constraints is None else {"defaultingType": "List", "defaultConstraints": constraints}
+    scoring = scoring_named(settings.get("profile", "kube"))
+    rising = [{"utilization": 0, "score": 0}, {"utilization": 100, "score": 10}]
+    volumes = {"shape": rising} if scoring.storage_fit is StorageFit.TIGHTEST else {}
+    arguments = {"InterPodAffinity": affinity, "PodTopologySpread": spread, "VolumeBinding": volumes}
+    scores = {
+        "enabled": [{"name": name, "weight": weight} for name, weight in scoring.weights.items() if weight],
+        "disabled": [{"name": name} for name, weight in scoring.weights.items() if not weight],
+    }
     return {
-        "pluginConfig": [{"name": "InterPodAffinity", "args": affinity}, {"name": "PodTopologySpread", "args": spread}]
+        "plugins": {"score": scores},
+        "pluginConfig": [{"name": name, "args": args} for name, args in arguments.items()],
     }

@@ -23,12 +23,6 @@ REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 
 
-def manifest(api_version: str, kind: str, name: str, **metadata: object) -> Json:
-    """The head of an object."""
-    uid = f"{metadata.get('namespace', '')}-{name}"
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "uid": uid, **metadata}}
-
-
 def sometimes(dice: Dice, chance: float, **fields: object) -> Json:
     """Each of the fields with this chance."""
     return {name: value for name, value in fields.items() if dice.luck(chance)}

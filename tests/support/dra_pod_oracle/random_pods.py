@@ -15,13 +15,13 @@ from dra_pod_oracle.random_labels import (
     ZONES,
     Vocabulary,
     labels,
-    manifest,
     node_affinity,
     one_label,
     pod_affinity,
     sometimes,
     spread_constraints,
 )
+from dra_pod_oracle.world import manifest
 
 TERMINATING = {"deletionTimestamp": "2026-01-01T00:00:00Z"}
 OWNERS = {"ReplicaSet": "apps/v1", "StatefulSet": "apps/v1", "ReplicationController": "v1"}

@@ -17,12 +17,11 @@ from dra_pod_oracle.random_labels import (
     Vocabulary,
     label_selector,
     labels,
-    manifest,
     node_selector,
     sometimes,
 )
 from dra_pod_oracle.random_pods import TERMINATING
-from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE
+from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE, manifest
 
 STORAGE = "storage.k8s.io/v1"
 DISK, EBS, IN_TREE_EBS = "disk.example.com", "ebs.csi.aws.com", "kubernetes.io/aws-ebs"

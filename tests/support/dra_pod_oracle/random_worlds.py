@@ -13,14 +13,18 @@ from dra_pod_oracle.random_labels import (
     ZONE,
     label_selector,
     labels,
-    manifest,
     one_label,
     sometimes,
 )
 from dra_pod_oracle.random_pods import OWNERS, TERMINATING, bound_pod, pending_pod, pod_labels, random_node
 from dra_pod_oracle.random_storage import RandomVolumes, storage_setup
-from dra_pod_oracle.world import Cycle, PodWorld, key_of
+from dra_pod_oracle.world import Cycle, PodWorld, key_of, manifest
 
+PROFILES = (
+    "kube,storage=tightest,VolumeBinding=4",
+    "kube,InterPodAffinity=7,NodeResourcesFit=3,TaintToleration=0",
+    "kube,PodTopologySpread=0,ImageLocality=5,NodeAffinity=1",
+)
 TOPOLOGY_ARGS: tuple[Json, ...] = (
     {"hardPodAffinityWeight": 0},
     {"hardPodAffinityWeight": 40, "defaultConstraints": []},
@@ -59,7 +63,7 @@ def random_world(seed: int) -> PodWorld:
     return PodWorld(
         cycles=(Cycle(applied=tuple(dice.shuffled(objects)), pod=first), *later),
         gates=gates,
-        settings=sometimes(dice, 0.3, topologyArgs=dice.one_of(TOPOLOGY_ARGS)),
+        settings=sometimes(dice, 0.3, topologyArgs=dice.one_of(TOPOLOGY_ARGS), profile=dice.one_of(PROFILES)),
     )
 
 

@@ -28,11 +28,17 @@ class PodWorld(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     settings: Json = {}
 
 
-def key_of(manifest: Json) -> Key:
+def manifest(api_version: str, kind: str, name: str, **metadata: object) -> Json:
+    """The head of an object."""
+    uid = f"{metadata.get('namespace', '')}-{name}"
+    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "uid": uid, **metadata}}
+
+
+def key_of(one: Json) -> Key:
     """What tells an object from all others."""
-    return manifest["kind"], manifest["metadata"].get("namespace", ""), manifest["metadata"]["name"]
+    return one["kind"], one["metadata"].get("namespace", ""), one["metadata"]["name"]
 
 
 def of_kind(objects: Objects, kind: str) -> list[Json]:
     """All objects of one kind."""
-    return [manifest for key, manifest in objects.items() if key[0] == kind]
+    return [one for key, one in objects.items() if key[0] == kind]

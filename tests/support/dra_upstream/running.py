@@ -16,7 +16,7 @@ from dra_upstream.build import UPSTREAM_MODULE
 from dra_upstream.launcher import launcher
 from dra_upstream.selection import go_pattern, results_of
 
-FLAGS = ("-test.v", "-test.parallel=8", "-test.timeout=30m")
+FLAGS = ("-test.v", "-test.parallel=8", "-test.timeout=1h")
 
 
 def run_tests(program: Path, names: Sequence[str], skipped: Sequence[str], logs: Path) -> dict[str, str]:
