@@ -83,13 +83,17 @@ def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
     access = volume_access(volume)
     if not plugin.zone_key:
         return access
-    keys = {one.key for term in access or () for one in term.match_expressions}
+    required = volume.spec.node_affinity.required
+    expressions = [one for term in (required.node_selector_terms if required else ()) for one in term.match_expressions]
+    keys = {one.key for one in expressions}
     labelled = {one.key: one.values for one in zone_labels(volume)}
     zone = next((key for known in (keys, labelled) for key in (ZONE, BETA_ZONE) if key in known), None)
     if zone is None:
         return access
     names = {zone: plugin.zone_key} | ({BETA_REGION: REGION} if zone == BETA_ZONE else {})
-    added = () if zone in keys else (one_of(plugin.zone_key, labelled[zone]),)
+    # A key that is only required to exist, or not to, keeps its name.
+    names = {one.key: names[one.key] for one in expressions if one.values and one.key in names}
+    added = (one_of(plugin.zone_key, labelled[zone]),) if zone in labelled and zone not in names else ()
     return tuple(
         NodeSelectorTerm((*(replace(one, key=names.get(one.key, one.key)) for one in term.match_expressions), *added))
         for term in access or (NodeSelectorTerm(),)

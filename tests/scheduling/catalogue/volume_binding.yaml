@@ -274,3 +274,13 @@ cases:
   - scheduling/volumes/test_assumed_volumes.py::test_each_unbound_claim_gets_the_smallest_volume_left_or_is_provisioned
   - scheduling/volumes/test_assumed_volumes.py::test_a_stale_event_of_the_volume_does_not_free_it
 - {line: 175, shownBy: "scheduling/volumes/test_assumed_volumes.py::test_a_decision_counts_until_it_is_forgotten"}
+- name: a zone key without values is not translated on migrated nodes
+  csiNodes: {a: {migrated: kubernetes.io/gce-pd}}
+  pvcs: {c: {pv: v}}
+  pvs:
+    v:
+      claim: c
+      source: {gcePersistentDisk: {pdName: d}}
+      spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: Exists}]}]}}}
+  fits: [a, b, x]
+  then: [{pvs: {v: {labels: {zone: z1}}}, fits: [b, x]}]

@@ -52,3 +52,9 @@ cases:
   pod: {volumes: [one]}
   fits: [a, b, c]
 - {line: 199, shownBy: "scheduling/volumes/test_assumed_volumes.py::test_an_eviction_frees_volumes_until_it_is_taken_back"}
+- name: a pod whose node was deleted keeps its ReadWriteOncePod claim
+  decidedOtherwise: The machine may still be writing. The claim is free when the pod has been removed.
+  pvcs: {one: *once}
+  pods: {p: {runs: gone, volumes: [one]}}
+  pod: {volumes: [one]}
+  rejects: pod default/p uses one

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from dra_oracle.world import Json
 from dra_pod_oracle.kube_scheduler import Evaluation, KubeScheduler, Question
-from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE, key_of, manifest, of_kind
+from dra_pod_oracle.world import CLASS_ANNOTATION, SELECTED_NODE, Key, key_of, manifest, of_kind
 from kube_cel.quantity import Quantity
 
 Restatement = Callable[[Question, Evaluation], Question]
@@ -86,6 +86,26 @@ def _refuse_overdrawn_capacity(question: Question, answer: Evaluation) -> Questi
     return replace(question, refused=refused)
 
 
+def _keep_claims_on_deleted_nodes(question: Question, _: Evaluation) -> Question:
+    nodes = {node["metadata"]["name"] for node in of_kind(question.objects, "Node")}
+    held = {
+        key
+        for pod in of_kind(question.objects, "Pod")
+        if pod["spec"].get("nodeName") not in {None, *nodes}
+        and pod["status"].get("phase") not in {"Succeeded", "Failed"}
+        for key in _claims_of(pod)
+    }
+    shared = held & _claims_of(question.pod) & question.objects.keys()
+    if any("ReadWriteOncePod" in question.objects[key]["spec"]["accessModes"] for key in shared):
+        return replace(question, refused=dict.fromkeys(nodes, "VolumeRestrictions"))
+    return question
+
+
+def _claims_of(pod: Json) -> set[Key]:
+    sources = (volume.get("persistentVolumeClaim") for volume in pod["spec"].get("volumes", ()))
+    return {(CLAIM, pod["metadata"]["namespace"], source["claimName"]) for source in sources if source}
+
+
 def _being_provisioned(question: Question, capacity: Json) -> Iterator[Json]:
     segment = capacity["nodeTopology"].get("matchLabels", {}).items()
     for claim in of_kind(question.objects, CLAIM):
@@ -115,5 +135,6 @@ DECISIONS: dict[str, Restatement] = {
     "foreign-ephemeral-claim": _let_bound_pods_own_their_claims,
     "annotated-storage-class": _name_the_annotated_class,
     "summed-storage-capacity": _refuse_overdrawn_capacity,
+    "claim-on-deleted-node": _keep_claims_on_deleted_nodes,
 }
 """In the order in which they are applied."""
