@@ -16,6 +16,8 @@ from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT, install, resources
 from dra_controlplane.server import ControlPlane
 
+pytestmark = pytest.mark.controlplane
+
 OVERLAY = ROOT / "manifests/overlays/only-scheduler"
 LINUX = {"kubernetes.io/os": "linux"}
 NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}

@@ -69,11 +69,11 @@ def test_of_several_recordings_one_that_parts_is_enough(lines: list[bytes]) -> N
 
 
 def test_a_last_line_that_was_cut_off_is_left_out(lines: list[bytes]) -> None:
-    lines[-1] = lines[-1][:20]
+    lines.append(lines[-1][:20])
 
     ended = dra("replay", recording(lines), "-o", "json")
 
-    assert (ended.code, json.loads(ended.out)[0]["decisions"]) == (0, 59)
+    assert (ended.code, json.loads(ended.out)[0]["decisions"]) == (0, 60)
 
 
 @pytest.mark.parametrize(

@@ -160,5 +160,10 @@ class HostVolumes:
         if self._spec.origin is Origin.THERE and self._spec.node is not None:
             return self._spec.node.labels
         labels = {key: min(one.values) for key, one in self._known.by_key.items() if one.values and not one.excludes}
-        names = FORMER_NAMES | dict.fromkeys(ZONE_ALIASES, ZONE)
-        return {alias: labels[key] for alias, key in names.items() if key in labels} | labels
+        return with_aliases(labels)
+
+
+def with_aliases(labels: Labels) -> Labels:
+    """Return a new node's labels with the copies that plans expect: deprecated names, and the zones of CSI drivers."""
+    names = FORMER_NAMES | dict.fromkeys(ZONE_ALIASES, ZONE)
+    return {**{alias: labels[key] for alias, key in names.items() if key in labels}, **labels}

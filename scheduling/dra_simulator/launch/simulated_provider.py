@@ -4,7 +4,6 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.requirements import FORMER_NAMES
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, Expanded, expand
@@ -30,6 +29,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.nodeclaims.launching import chosen
+from dra_scheduling.provisioning.planned_volumes import with_aliases
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.identity import uid_of, with_uid
 from dra_simulator.replicas import DAEMON_TOLERATIONS, pinned
@@ -190,15 +190,12 @@ def _provider_id(claim: NodeClaim) -> str:
 
 def _node(claim: NodeClaim, expanded: Expanded | None) -> Node:
     labels = claim.metadata.labels
-    # Kubelets and cloud providers still write the former names, too.
-    former = {name: labels[present] for name, present in FORMER_NAMES.items() if present in labels}
     node = Node(
         metadata=replace(
             claim.metadata,
             uid="",
             labels={
-                **former,
-                **labels,
+                **with_aliases(labels),
                 HOSTNAME: claim.name,
                 REGISTERED_LABEL: "true",
                 INITIALIZED_LABEL: "true",

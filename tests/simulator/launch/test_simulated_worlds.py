@@ -62,8 +62,10 @@ def test_what_is_planned_is_printed(world: Json) -> None:
     ]
     wanted = world.get("makes", [])
     bound = {one["metadata"]["name"]: one["spec"]["selectedNode"] for one in found["bindRequests"]}
+    # Only the simulator creates the pods of DaemonSets.
+    daemon_pods = {f"{daemon}-{node}" for daemon in world.get("daemons", {}) for node in world.get("nodes", {})}
 
-    assert bound == world.get("binds", {})
+    assert {pod: node for pod, node in bound.items() if pod not in daemon_pods} == world.get("binds", {})
     assert sorted(claim["pods"] for claim in claims) == sorted(sorted(one["pods"]) for one in wanted)
     for one in wanted:
         (claim,) = (claim for claim in claims if claim["pods"] == sorted(one["pods"]))
@@ -77,7 +79,7 @@ def test_pods_that_a_node_is_made_for_run_once_it_is_up(world: Json) -> None:
     planned, launched = simulated(world), simulated(world, "--launch")
     names = {claim["metadata"]["name"] for claim in planned["nodeClaims"]}
     waited = {one["pod"] for one in planned["nominations"] if one["nodeClaim"] in names}
-    bound = {f"default/{one['metadata']['name']}" for one in launched["bindRequests"]}
+    bound = {"{namespace}/{name}".format_map(one["metadata"]) for one in launched["bindRequests"]}
     others = [one["pod"] for key in ("nominations", "pending") for one in launched[key]]
 
     assert waited <= bound
