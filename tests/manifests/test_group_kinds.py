@@ -1,0 +1,38 @@
+"""The schemas of PodGroup and Topology accept and refuse the same on a server and in `dra`."""
+
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_controlplane.client import ApiError, Json
+from dra_simulator.crd_schema import refused_by_schema
+
+VERSIONS = {"PodGroup": "scheduling.run.ai/v2alpha2", "Topology": "kai.scheduler/v1alpha1"}
+CASES = [
+    pytest.param(
+        {"apiVersion": VERSIONS[kind], "kind": kind, "metadata": {"name": "x"}, "spec": case["spec"]},
+        case.get("refused"),
+        id=f"{kind}: {name}",
+    )
+    for kind, cases in yaml.safe_load(Path(__file__).with_name("group-kinds.yaml").read_text()).items()
+    for name, case in cases.items()
+]
+
+
+@pytest.mark.parametrize(("body", "refused"), CASES)
+def test_the_server_validates(body: Json, refused: str | None, try_to_create: Callable[[Json], Json]) -> None:
+    if refused is None:
+        assert try_to_create(body)["spec"] == body["spec"]
+    else:
+        with pytest.raises(ApiError, match=re.escape(refused)):
+            try_to_create(body)
+
+
+@pytest.mark.parametrize(("body", "refused"), CASES)
+def test_the_command_line_validates(body: Json, refused: str | None) -> None:
+    faults = refused_by_schema(body)
+
+    assert refused in str(faults) if refused else not faults
