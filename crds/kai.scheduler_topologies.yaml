@@ -47,8 +47,8 @@ spec:
                     - rule: self.all(a, self.exists_one(b, b.nodeLabel == a.nodeLabel))
                       message: each nodeLabel may be used once
                     - rule: >-
-                        self.all(a, !has(a.alias) ||
-                        self.exists_one(b, b.nodeLabel == a.alias || (has(b.alias) && b.alias == a.alias)))
+                        self.filter(a, has(a.alias)).all(a,
+                        self.exists_one(b, b.nodeLabel == a.alias || (has(b.alias) ? b.alias == a.alias : false)))
                       message: an alias must name one level only
                     - rule: >-
                         self.all(a, a.nodeLabel != 'kubernetes.io/hostname' ||

@@ -30,6 +30,11 @@ class Resource(msgspec.Struct, frozen=True, kw_only=True):
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @property
+    def name(self) -> str:
+        """The plural, with the group where that alone is ambiguous."""
+        return self.plural + KIND_OF[self.kind].qualifier
+
+    @property
     def path(self) -> str:
         """The path of its collection."""
         return f"{self.root}/{self.plural}"

@@ -37,9 +37,13 @@ from dra_operator.watch.tuning import WATCH_SECONDS
 from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import BatchJob, Deployment
 from dra_scheduling.wire import KubernetesObject
 
+BUSY_KINDS: tuple[Kind, ...] = (Pod, PodGroup, BatchJob, Deployment)
+"""They change with every pod, so their events skip Kopf's workers."""
 FINISH_SECONDS = 4.0
 LOOK_SECONDS = 2.0
 RECHECK_SECONDS = 30.0
@@ -185,12 +189,13 @@ class Runtime:
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
         self._intake = Intake(self.cache, self.watches, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
-        if Pod in self.watches:
-            self.watches[Pod].shortcut = partial(self.observe, Pod)
+        for kind in BUSY_KINDS:
+            if kind in self.watches:
+                self.watches[kind].shortcut = partial(self.observe, kind)
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
         for resource in self.watches.resources:
-            WATCH_VERSION.labels(resource.plural).set_function(partial(self._progress, resource.kind))
+            WATCH_VERSION.labels(resource.name).set_function(partial(self._progress, resource.kind))
         audit = Audit(
             api,
             self.cache,

@@ -13,13 +13,16 @@ from typing import NamedTuple, TypeVar
 import msgspec
 
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
-from dra_scheduling.model.podgroups import PriorityClass
+from dra_scheduling.model.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, StatefulSet
+from dra_scheduling.model.workloads import BatchJob, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -33,6 +36,7 @@ from dra_scheduling.wire import (
 from dra_simulator.admission import Policies, created, registered_node, time_after
 from dra_simulator.api_validation import refused
 from dra_simulator.crd_schema import refused_by_schema
+from dra_simulator.gang_controllers import add_workload, is_custom_workload
 from dra_simulator.identity import Names, with_uid
 from dra_simulator.load import Loaded, Manifest
 from dra_simulator.problems import InputProblem
@@ -43,7 +47,7 @@ from dra_simulator.storage.volume_controller import with_claims_bound, with_defa
 from dra_simulator.templates import ClaimMaker
 
 NO_OBJECT = "documents that are no objects"
-CONTROLLERS = (DaemonSet, ReplicaSet, ReplicationController, StatefulSet)
+CONTROLLERS = (BatchJob, DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet)
 """The kinds that the scheduler reads and that also create pods."""
 K = TypeVar("K", bound=KubernetesObject)
 
@@ -98,7 +102,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
 
 def subject_of(value: KubernetesObject) -> ManifestSubject:
     """Return kind and name of an object."""
-    return ManifestSubject(type(value).__name__, key_of(value))
+    return ManifestSubject(KIND_NAMES[type(value)], key_of(value))
 
 
 def complete(
@@ -137,6 +141,7 @@ class _Reader:
         "_kept",
         "_names",
         "_seen",
+        "custom",
         "files",
         "ignored",
         "policies",
@@ -162,6 +167,7 @@ class _Reader:
         self.values: list[KubernetesObject] = []
         self.volume_templates: dict[ObjectKey, VolumeTemplates] = {}
         self.workloads: list[Workload] = []
+        self.custom: list[Manifest] = []
         self.policies = Policies()
 
     def take(self, manifest: Manifest) -> None:
@@ -219,6 +225,8 @@ class _Reader:
         if self.policies.take(api, manifest.raw):
             return
         workload = workload_of(manifest.raw)
+        if is_custom_workload(manifest.raw):
+            self.custom.append(manifest)
         if workload is None:
             self.ignored[api] += 1
         elif self._is_new(subject := ManifestSubject(workload.kind, workload.key), manifest):
@@ -261,13 +269,39 @@ def _with_controllers(reader: _Reader) -> Iterator[KubernetesObject]:
     ]
     given = [with_uid(value) for value in with_claims_bound(given)]
     given = [reader.policies.admit_template(one) if isinstance(one, DaemonSet) else one for one in given]
+    given += (with_uid(created(group, now)) for group in _groups(reader, controllers, [*given, *pods]))
     maker = ClaimMaker(
         {value.key: value for value in given if isinstance(value, ResourceClaim)},
         {key_of(value): value for value in given if isinstance(value, ResourceClaimTemplate)},
+        {key_of(value): value for value in given if isinstance(value, KubernetesPodGroup)},
     )
     yield from map(maker.serve, pods)
     yield from maker.claims.values()
     yield from (value for value in given if not isinstance(value, ResourceClaim))
+
+
+def _groups(reader: _Reader, controllers: PodMaker, objects: list[KubernetesObject]) -> Iterator[PodGroup]:
+    """Yield the PodGroups that the role `podgroups` would add."""
+    grouper = PodGrouper(frozenset(one.spec.scheduler_name for one in objects if isinstance(one, Pod)))
+    for raw in controllers.custom_workloads:
+        add_workload(grouper, raw)
+    for manifest in reader.custom:
+        with reader.noting_problems(manifest.file):
+            add_workload(grouper, manifest.raw)
+    for value in objects:
+        grouper.apply(value)
+    for key in grouper.groups:
+        group = grouper.group(key)
+        if group is None:
+            continue
+        owner = group.owner if isinstance(group, Ungroupable) else group.metadata.owner_references[0]
+        subject = ManifestSubject(owner.kind, ObjectKey(key.namespace, owner.name))
+        file = reader.files.get(subject, "-")
+        if isinstance(group, Ungroupable):
+            reader.problems.append(InputProblem(file, str(subject), "$", f"expected a valid gang: {group.problem}"))
+        elif subject_of(group) not in reader.files:
+            reader.files[subject_of(group)] = file
+            yield group
 
 
 def _admitted(reader: _Reader, pod: Pod) -> Iterator[Pod]:

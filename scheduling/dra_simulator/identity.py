@@ -10,7 +10,7 @@ import msgspec
 
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kinds import REGISTRY
+from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, REGISTRY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.load import Manifest
@@ -68,13 +68,16 @@ def with_uid(value: T) -> T:
     metadata = value.metadata
     if metadata.uid:
         return value
-    uid = uid_of(type(value).__name__, metadata.namespace, metadata.name)
+    uid = uid_of(KIND_NAMES[type(value)], metadata.namespace, metadata.name)
     return msgspec.structs.replace(value, metadata=msgspec.structs.replace(metadata, uid=uid))
 
 
-def owned_by(pod: Pod) -> OwnerReference:
-    """Return the owner reference of a claim that a controller creates for the pod."""
-    return OwnerReference("v1", "Pod", pod.metadata.name, pod.metadata.uid, controller=True, block_owner_deletion=True)
+def owned_by(owner: KubernetesObject) -> OwnerReference:
+    """Return the owner reference of a claim that a controller creates for a pod or a group."""
+    kind, meta = KIND_OF[type(owner)], owner.metadata
+    return OwnerReference(
+        kind.api_versions[0], kind.name, meta.name, meta.uid, controller=True, block_owner_deletion=True
+    )
 
 
 def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> Pod:

@@ -15,6 +15,7 @@ from dra_scheduling.model.workloads import ReplicaSet
 from dra_scheduling.wire import InvalidObjectError, read_as
 from dra_simulator.api_validation.pod_fields import pod_spec
 from dra_simulator.controller_labels import POD_TEMPLATE_HASH, identity_labels, template_labels
+from dra_simulator.gang_controllers import GangController
 from dra_simulator.identity import uid_of, with_uid
 from dra_simulator.storage.claim_templates import (
     VolumeTemplates,
@@ -108,16 +109,27 @@ class PodMaker:
     """Plays the controllers of all workloads of an input.
 
     Attributes:
+        custom_workloads: the RayClusters and PodGangs that were created on the way to pods.
         replica_sets: those that Deployments have created. Default spread constraints select by them.
         volume_templates: by pod, the templates of the PersistentVolumeClaims that are created for it.
     """
 
-    __slots__ = ("_bosses", "_names", "_nodes", "_pods", "_scheduler_names", "replica_sets", "volume_templates")
+    __slots__ = (
+        "_bosses",
+        "_names",
+        "_nodes",
+        "_pods",
+        "_scheduler_names",
+        "custom_workloads",
+        "replica_sets",
+        "volume_templates",
+    )
 
     def __init__(
         self, workloads: Iterable[Workload], pods: Iterable[Pod], nodes: Iterable[Node], scheduler_names: frozenset[str]
     ) -> None:
         self._scheduler_names = scheduler_names
+        self.custom_workloads: list[Mapping[str, object]] = []
         self.replica_sets: list[ReplicaSet] = []
         self.volume_templates: dict[ObjectKey, VolumeTemplates] = {}
         self._nodes = tuple(nodes)
@@ -140,13 +152,16 @@ class PodMaker:
         if workload.kind == "DaemonSet":
             yield from self._one_a_node(workload, present)
             return
+        gangs = GangController(workload.as_owner, workload.raw)
         left = len(present)
         for template in workload.templates:
             count = min(template.count, workload.most_pods)
             missing = max(count - left, 0)
             left = max(left - count, 0)
             if missing:
-                yield from self._copies(workload, template, missing, present)
+                for index, pod in enumerate(self._copies(workload, template, missing, present), count - missing):
+                    yield gangs.adopt(pod, template, index)
+        self.custom_workloads += gangs.created.values()
 
     def _copies(
         self, workload: Workload, template: WorkloadPodTemplate, count: int, present: list[Pod]

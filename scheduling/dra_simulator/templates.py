@@ -7,6 +7,7 @@ import msgspec
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.pods import Pod, PodResourceClaim, PodResourceClaimStatus
 from dra_simulator.identity import owned_by, uid_of, with_uid
 
@@ -16,11 +17,15 @@ ENTRY_ANNOTATION = "resource.kubernetes.io/pod-claim-name"
 class ClaimMaker:
     """Plays the claim controller: keeps the claims there are, and makes those that pods wait for."""
 
-    __slots__ = ("_made_for", "_templates", "claims")
+    __slots__ = ("_groups", "_made_for", "_templates", "claims")
 
     def __init__(
-        self, claims: Mapping[ObjectKey, ResourceClaim], templates: Mapping[ObjectKey, ResourceClaimTemplate]
+        self,
+        claims: Mapping[ObjectKey, ResourceClaim],
+        templates: Mapping[ObjectKey, ResourceClaimTemplate],
+        groups: Mapping[ObjectKey, KubernetesPodGroup],
     ) -> None:
+        self._groups = groups
         self.claims = dict(claims)
         self._templates = templates
         self._made_for = {
@@ -44,27 +49,31 @@ class ClaimMaker:
         )
 
     def _entry(self, pod: Pod, entry: PodResourceClaim) -> PodResourceClaimStatus | None:
-        claim = self._made_for.get((pod.metadata.uid, entry.name))
+        group = self._groups.get(ObjectKey(pod.metadata.namespace, pod.spec.scheduling_group.pod_group_name))
+        owner = group if group is not None and entry in group.spec.resource_claims else pod
+        claim = self._made_for.get((owner.metadata.uid, entry.name))
         template = self._templates.get(ObjectKey(pod.metadata.namespace, entry.resource_claim_template_name))
         if claim is None and template is not None:
-            claim = self._make(pod, entry, template)
-            self.claims[claim.key] = claim
+            claim = self._make(owner, entry, template)
+            self.claims[claim.key] = self._made_for[_maker(claim)] = claim
         return (
             None if claim is None else PodResourceClaimStatus(name=entry.name, resource_claim_name=claim.metadata.name)
         )
 
-    def _make(self, pod: Pod, entry: PodResourceClaim, template: ResourceClaimTemplate) -> ResourceClaim:
-        name = f"{pod.metadata.name}-{entry.name}"
-        if ObjectKey(pod.metadata.namespace, name) in self.claims:
-            name = f"{name}-{uid_of('claim', pod.metadata.uid, entry.name)[:5]}"
+    def _make(
+        self, owner: Pod | KubernetesPodGroup, entry: PodResourceClaim, template: ResourceClaimTemplate
+    ) -> ResourceClaim:
+        name = f"{owner.metadata.name}-{entry.name}"
+        if ObjectKey(owner.metadata.namespace, name) in self.claims:
+            name = f"{name}-{uid_of('claim', owner.metadata.uid, entry.name)[:5]}"
         wanted = template.spec.metadata
         metadata = ObjectMeta(
             name=name,
-            namespace=pod.metadata.namespace,
-            creation_timestamp=pod.metadata.creation_timestamp,
+            namespace=owner.metadata.namespace,
+            creation_timestamp=owner.metadata.creation_timestamp,
             labels=wanted.labels,
             annotations={**wanted.annotations, ENTRY_ANNOTATION: entry.name},
-            owner_references=(owned_by(pod),),
+            owner_references=(owned_by(owner),),
         )
         return with_uid(ResourceClaim(metadata=metadata, spec=template.spec.spec))
 

@@ -27,12 +27,16 @@ NOT_NOW = frozenset(
 
 
 class WorkloadPodTemplate(msgspec.Struct, frozen=True, kw_only=True):
-    """A pod template in a workload: where its pod spec stands, the role of its pods, how many there should be."""
+    """A pod template in a workload: where its pod spec stands, the role of its pods, how many there should be.
+
+    `holders` are the mappings on the way from the workload's spec down to the template.
+    """
 
     path: str
     role: str
     count: int
     raw: Mapping[str, object]
+    holders: tuple[Mapping[str, object], ...] = ()
 
 
 def pod_templates(raw: Mapping[str, object]) -> tuple[WorkloadPodTemplate, ...]:
@@ -53,7 +57,12 @@ def _below(value: Mapping[str, object], path: str, role: str) -> list[WorkloadPo
     if not found:
         return []
     copies = 0 if _is_suspended(value) else _copies(value, path)
-    return [msgspec.structs.replace(one, count=one.count * copies * _scaled(value, one.role, path)) for one in found]
+    return [
+        msgspec.structs.replace(
+            one, count=one.count * copies * _scaled(value, one.role, path), holders=(value, *one.holders)
+        )
+        for one in found
+    ]
 
 
 def _behind(value: Mapping[str, object], key: str, path: str, role: str) -> Iterator[WorkloadPodTemplate]:

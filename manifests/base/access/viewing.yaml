@@ -9,5 +9,5 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [scheduling.run.ai]
-    resources: [bindrequests]
+    resources: [bindrequests, podgroups]
     verbs: [get, list, watch]

@@ -16,6 +16,7 @@ from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import EVENTS
 from dra_operator.pacing import Clock, TokenBucket, timestamp
+from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
@@ -57,7 +58,7 @@ class Regarding(msgspec.Struct, frozen=True, kw_only=True):
         meta = value.metadata
         return cls(
             api_version=BY_KIND[type(value)].api_version,
-            kind=type(value).__name__,
+            kind=KIND_OF[type(value)].name,
             namespace=meta.namespace,
             name=meta.name,
             uid=meta.uid,

@@ -68,7 +68,7 @@ class Audit:
         while True:
             await asyncio.sleep(min(PACE_SECONDS, self._quiet_seconds / 2))
             for resource in self._watches.behind_own_writes(self._quiet_seconds):
-                _log.warning("a watch does not tell of own writes", kind=resource.plural)
+                _log.warning("a watch does not tell of own writes", kind=resource.name)
                 self._watches[resource.kind].expire()
             # Together: each waits for what is only on its way, and one mute watch seldom comes alone.
             await asyncio.gather(*map(self._look, self.due()))
@@ -77,7 +77,7 @@ class Audit:
         try:
             await self.look_at(resource)
         except ApiError as error:
-            _log.debug("could not compare", kind=resource.plural, error=str(error))
+            _log.debug("could not compare", kind=resource.name, error=str(error))
 
     def due(self) -> tuple[Resource, ...]:
         """Return the kinds to look at now, and count on that being done."""
@@ -104,8 +104,8 @@ class Audit:
         after = await self._differences(resource)
         lasting = [key for key, said in after.items() if before.get(key) == said]
         for key in lasting:
-            _log.warning("a watch has missed something", kind=resource.plural, object=str(key))
-            REPAIRS.labels(resource.plural).inc()
+            _log.warning("a watch has missed something", kind=resource.name, object=str(key))
+            REPAIRS.labels(resource.name).inc()
             await self._repair(resource, key)
         if lasting:
             self._watches[resource.kind].expire()

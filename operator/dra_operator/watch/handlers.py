@@ -96,7 +96,7 @@ async def log_in(memo: kopf.Memo, **_: Any) -> kopf.AiohttpSession | None:  # no
 def _watch(resource: Resource) -> None:
     """Have Kopf watch a kind."""
 
-    @kopf.on.event(resource.group, resource.version, resource.plural, id=resource.plural)
+    @kopf.on.event(resource.group, resource.version, resource.plural, id=resource.name)
     async def seen(event: Mapping[str, Any], memo: kopf.Memo, **_: Any) -> None:  # noqa: ANN401
         memo["runtime"].observe(resource.kind, event)
 

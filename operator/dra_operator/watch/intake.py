@@ -19,6 +19,7 @@ from dra_operator.watch.watches import Watches
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read_as
 
@@ -102,7 +103,7 @@ class BadInput:
     def tell(self, kind: Kind, raw: Raw, error: InvalidObjectError) -> None:
         """Log the problem and write it as an Event of the object."""
         resource, metadata = BY_KIND[kind], raw["metadata"]
-        INVALID_OBJECTS.labels(resource.plural).inc()
+        INVALID_OBJECTS.labels(resource.name).inc()
         uid, problem = str(metadata.get("uid")), f"{error.path}: {error.problem}"
         if self._supply is not None:
             self._supply.refused(kind, raw, problem.removeprefix("$."))
@@ -116,7 +117,7 @@ class BadInput:
         )
         regarding = Regarding(
             api_version=resource.api_version,
-            kind=kind.__name__,
+            kind=KIND_OF[kind].name,
             namespace=str(metadata.get("namespace") or ""),
             name=str(metadata.get("name")),
             uid=uid,
@@ -152,7 +153,7 @@ class Intake:
             novelty = Novelty.NEWS
         else:
             novelty = self._take(kind, event, raw)
-        WATCH_EVENTS.labels(watch.resource.plural, novelty.name.lower()).inc()
+        WATCH_EVENTS.labels(watch.resource.name, novelty.name.lower()).inc()
 
     def learn(self, answer: Raw) -> None:
         """Take in what the API server answered to a write of this process, unless the watch was faster."""

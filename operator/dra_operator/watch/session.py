@@ -170,7 +170,7 @@ class _Stream:
             if kept and (failure := _failure(kept[-1])):
                 # Or Kopf would resume from before the events that were taken in, and they would come again.
                 yield b"".join(line + newline for line in kept[:-1])
-                _log.warning("the server ended a watch", kind=self._observed.resource.plural, answer=failure)
+                _log.warning("the server ended a watch", kind=self._observed.resource.name, answer=failure)
                 await asyncio.sleep(ERROR_PAUSE)
                 raise aiohttp.ClientPayloadError(failure)
             if kept:
@@ -204,7 +204,7 @@ class _Stream:
             return True
         if self._observed.changed(int(found[1])):
             return True
-        WATCH_EVENTS.labels(self._observed.resource.plural, "echo").inc()
+        WATCH_EVENTS.labels(self._observed.resource.name, "echo").inc()
         return False
 
 

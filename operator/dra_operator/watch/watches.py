@@ -220,12 +220,12 @@ class Watches:
 
     def unlisted(self) -> tuple[str, ...]:
         """The kinds whose list has not reached the handlers yet."""
-        return tuple(watch.resource.plural for watch in self._watches.values() if not watch.is_synced)
+        return tuple(watch.resource.name for watch in self._watches.values() if not watch.is_synced)
 
     def silent(self, seconds: float) -> tuple[str, ...]:
         """The kinds of which nothing was heard for so long."""
         since = self._clock() - seconds
-        return tuple(watch.resource.plural for watch in self._watches.values() if watch.last_word < since)
+        return tuple(watch.resource.name for watch in self._watches.values() if watch.last_word < since)
 
     def behind_own_writes(self, seconds: float) -> tuple[Resource, ...]:
         """The kinds whose watch has not told of writes of this process for so long."""
@@ -233,9 +233,9 @@ class Watches:
 
     def mute(self) -> tuple[str, ...]:
         """The kinds whose watch has missed something, until they are listed anew."""
-        return tuple(watch.resource.plural for watch in self._watches.values() if watch.is_mute)
+        return tuple(watch.resource.name for watch in self._watches.values() if watch.is_mute)
 
     def abandoned(self, seconds: float) -> tuple[str, ...]:
         """The kinds that nobody even asks for any more."""
         since = self._clock() - seconds
-        return tuple(watch.resource.plural for watch in self._watches.values() if watch.last_attempt < since)
+        return tuple(watch.resource.name for watch in self._watches.values() if watch.last_attempt < since)

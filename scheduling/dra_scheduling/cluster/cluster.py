@@ -26,6 +26,7 @@ from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
@@ -42,7 +43,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
-from dra_scheduling.model.workloads import SelectingObject
+from dra_scheduling.model.workloads import ReplicaSet, SelectingObject, StatefulSet
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.queues.fair_shares import FairShares
 from dra_scheduling.queues.queue_tree import QueueTree
@@ -78,6 +79,7 @@ class Cluster:
         rules: tuple[Rule[Any], ...] = RULES,
         profile: Profile = PACK,
         topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS,
+        grouping: Grouping = Grouping.SNAPSHOT,
         gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
         self.scheduler_names = scheduler_names
@@ -96,7 +98,7 @@ class Cluster:
         self.volumes = VolumeBook(self.changes)
         self.topology = ClusterTopology(self.journal, topology_args)
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
-        self.jobs = JobIndex(self.placements)
+        self.jobs = JobIndex(self.placements, grouping)
         self._images = NodeImages(self.changes)
         self.inventory = Inventory(features, node_class_groups)
         self.charges = ClusterCharges(
@@ -159,7 +161,7 @@ class Cluster:
             ResourceSlice: self._remove_slice,
             DeviceTaintRule: self._remove_rule,
             DeviceClass: self._remove_class,
-            Queue: lambda key: self.queues.remove(Queue, key.name),
+            Queue: lambda key: self._queues_set(self.queues.remove(Queue, key.name)),
             QueueUsage: lambda key: self.queues.remove(QueueUsage, key.name),
         }
         removal = removals.get(kind)
@@ -167,6 +169,8 @@ class Cluster:
             return removal(key)
         if issubclass(kind, StorageObject):
             return self.volumes.set_object(kind, key, None)
+        if issubclass(kind, ReplicaSet | StatefulSet):
+            self.jobs.set_owner(kind, key, None)
         if issubclass(kind, SelectingObject):
             return self.topology.observe_selector(kind, key, None)
         if issubclass(kind, JobObject):
@@ -315,8 +319,14 @@ class Cluster:
         if isinstance(value, JobObject):
             return self.jobs.apply(value)
         if isinstance(value, Queue | QueueUsage):
-            return self.queues.apply(value)
+            return self._queues_set(self.queues.apply(value))
+        if isinstance(value, ReplicaSet | StatefulSet):
+            self.jobs.set_owner(type(value), key_of(value), value.metadata)
         return self._apply_offer(value)
+
+    def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
+        self.jobs.set_queues(self.queues.objects)
+        return change
 
     def _apply_offer(self, value: Offer) -> ClusterEvent:
         match value:

@@ -18,6 +18,7 @@ from dra_scheduling.devices.ledger import Charge, Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.fit.score_profiles import PACK, profile_named
+from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -47,6 +48,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     profile: str = PACK.name
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
     gpu: DeviceResource = DEFAULT_GPU
+    grouping: Grouping = Grouping.SNAPSHOT
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
 
@@ -60,6 +62,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             rules=rules,
             profile=profile_named(self.profile),
             topology_args=self.topology_args,
+            grouping=self.grouping,
             gpu=self.gpu,
         )
 

@@ -10,7 +10,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
 from dra_scheduling.model.pods import PodResourceClaim, Rank
 
-LONE_POD, POD_GROUP = "Pod", "PodGroup"
+LONE_POD, POD_GROUP, KUBERNETES_GROUP = "Pod", "PodGroup", "PodGroup.scheduling.k8s.io"
 NON_PREEMPTIBLE_PRIORITY = 100
 
 
@@ -23,6 +23,14 @@ class JobKey(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}"
+
+
+class Segments(NamedTuple):
+    """Cuts a subgroup into the leaves `<subgroup>-0`, `<subgroup>-1`, ... by replica index, from index `first` on."""
+
+    subgroup: str
+    size: int
+    first: int
 
 
 class DisruptionMode(Enum):
@@ -79,6 +87,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     preemption_policy: str = ""
     """That of the group or its PriorityClass. If empty, the policy of the pods applies."""
     root: MemberGroup = ONE_POD
+    segments: Segments | None = None
     disruption: DisruptionMode = DisruptionMode.MINIMUM
     claims: tuple[PodResourceClaim, ...] = ()
     """A member's claim that equals one of these is reserved for the group (DRAWorkloadResourceClaims)."""

@@ -1,7 +1,7 @@
 """The jobs of a cluster and their members. Lone pods take no memory here."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -9,10 +9,16 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.kai_groups import job_of_group
-from dra_scheduling.jobs.membership import Membership, job_without_group, lone_job, membership_of
+from dra_scheduling.jobs.kubernetes_jobs import job_of_kubernetes_group
+from dra_scheduling.jobs.membership import Grouping, GroupSource, Membership, lone_job, membership_of, missing_group
+from dra_scheduling.jobs.owner_index import OwnerIndex
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, Rank
+from dra_scheduling.model.workloads import MetadataObject, OwnerObject
 from dra_scheduling.state.commitments import Commitments
 
 JobWatcher = Callable[[Sequence[Pod]], object]
@@ -21,7 +27,11 @@ JobWatcher = Callable[[Sequence[Pod]], object]
 class JobIndex:
     """Groups and their members. The state of members is read from the placements, so it follows an open statement."""
 
-    def __init__(self, placements: Commitments) -> None:
+    def __init__(self, placements: Commitments, grouping: Grouping = Grouping.SNAPSHOT) -> None:
+        self._grouping = grouping
+        self._owners = OwnerIndex()
+        self._has_queues = False
+        self.groups: dict[JobKey, PodGroup | KubernetesPodGroup] = {}
         self._placements = placements
         self.topologies: dict[str, Topology] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
@@ -30,8 +40,10 @@ class JobIndex:
         self._described: dict[JobKey, Job] = {}
         self._jobs: dict[JobKey, Job] = {}
         self._memberships: dict[ObjectKey, Membership] = {}
-        self._members: dict[JobKey, dict[ObjectKey, int]] = {}
-        """The priority of each member."""
+        self._members: dict[JobKey, dict[ObjectKey, Job]] = {}
+        """For each member, the group as that pod alone would define it."""
+        self._implied: dict[JobKey, Counter[Job]] = {}
+        """The same definitions, counted: most members agree."""
 
     def __iter__(self) -> Iterator[Job]:
         """Yield the jobs that are groups."""
@@ -46,15 +58,28 @@ class JobIndex:
         membership = self._memberships.get(pod.key) if self._memberships else None
         if membership is None:
             return None
-        return self._jobs.get(membership.job) or job_without_group(pod, membership.job)
+        job = self._jobs.get(membership.job)
+        if job is not None or membership.source is GroupSource.OPTIONAL:
+            return job
+        # Such a pod waits if it is pending, and counts as a lone pod if it runs.
+        return replace(self._lone_job(pod), fault=missing_group(membership))
+
+    def membership(self, pod: Pod) -> Membership | None:
+        """Return the group that the pod belongs to, whether or not it exists."""
+        return self._memberships.get(pod.key) if self._memberships else None
 
     def job_of(self, pod: Pod) -> Job:
         """Return the job of any pod."""
-        return self.group_of(pod) or lone_job(pod)
+        return self.group_of(pod) or self._lone_job(pod)
 
     def leaf_of(self, job: Job, pod: Pod) -> str:
         """Return the name of the leaf that a member belongs to; the job may have no leaf of that name."""
-        return self._memberships[pod.key].subgroup if job.root.children else ""
+        if not job.root.children:
+            return ""
+        member, segments = self._memberships[pod.key], job.segments
+        if segments is None or segments.subgroup != member.subgroup:
+            return member.subgroup
+        return f"{member.subgroup}-{(member.replica - segments.first) // segments.size}"
 
     def members(self, job: Job) -> list[Pod]:
         """Return the job's pods in any state, in scheduling order."""
@@ -77,15 +102,11 @@ class JobIndex:
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
-        membership = membership_of(pod)
+        membership = membership_of(pod, self._owners.apply_pod(pod), self._grouping)
         if self._memberships and self._memberships.get(pod.key) != membership:
-            self.remove_pod(pod.key)
+            self._leave(pod.key)
         if membership is not None:
-            self._memberships[pod.key] = membership
-            members = self._members.setdefault(membership.job, {})
-            if members.get(pod.key) != pod.spec.priority:
-                members[pod.key] = pod.spec.priority
-                self._settle(membership.job)
+            self._join(pod, membership)
             before = self._placements.pods.get(pod.key)
             if pod.spec.node_name and not (before and before.spec.node_name):
                 return ClusterEvent.MEMBERS
@@ -93,12 +114,18 @@ class JobIndex:
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
-        membership = self._memberships.pop(key, None)
-        if membership is not None:
-            del self._members[membership.job][key]
-            if not self._members[membership.job]:
-                del self._members[membership.job]
-            self._settle(membership.job)
+        self._owners.remove_pod(key)
+        self._leave(key)
+
+    def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> None:
+        """Take over the metadata of an owner of pods, or with None forget it."""
+        self._regroup(self._pods(self._owners.set_owner(kind, key, meta)))
+
+    def set_queues(self, names: Collection[str]) -> None:
+        """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
+        if bool(names) != self._has_queues:
+            self._has_queues = bool(names)
+            self._regroup(self._pods(self._placements.pods))
 
     def set_job(self, key: JobKey, job: Job | None) -> None:
         """Take over the description of a group from any source, or with None forget it."""
@@ -110,29 +137,73 @@ class JobIndex:
 
     def apply(self, value: JobObject) -> ClusterEvent:
         """Take over an object. Only the watchers are told, since it concerns no pods but the members."""
-        name = value.metadata.name
+        meta = value.metadata
         match value:
-            case PodGroup():
-                self.set_job(JobKey(value.metadata.namespace, name), job_of_group(value))
+            case PodGroup() | KubernetesPodGroup():
+                job = job_of_group(value) if isinstance(value, PodGroup) else job_of_kubernetes_group(value)
+                self.groups[job.key] = value
+                self.set_job(job.key, job)
             case Topology():
-                self.topologies[name] = value
-                self._topology_changed(name)
+                self.topologies[meta.name] = value
+                self._topology_changed(meta.name)
             case PriorityClass():
-                self.priority_classes[name] = value
-                self._class_changed(name)
+                self.priority_classes[meta.name] = value
+                self._class_changed(meta.name)
+            case _:
+                self.set_owner(type(value), ObjectKey(meta.namespace, meta.name), meta)
         return ClusterEvent.NOTHING
 
     def remove(self, kind: type[JobObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object."""
-        if kind is PodGroup:
-            self.set_job(JobKey(key.namespace, key.name), None)
+        if issubclass(kind, MetadataObject):
+            self.set_owner(kind, key, None)
         elif kind is Topology:
             self.topologies.pop(key.name, None)
             self._topology_changed(key.name)
-        else:
+        elif kind is PriorityClass:
             self.priority_classes.pop(key.name, None)
             self._class_changed(key.name)
+        else:
+            name = JobKey(key.namespace, key.name, KIND_NAMES[kind])
+            self.groups.pop(name, None)
+            self.set_job(name, None)
         return ClusterEvent.NOTHING
+
+    def _lone_job(self, pod: Pod) -> Job:
+        return lone_job(pod, self._owners.lineage(pod), self.priority_classes if self._has_queues else {})
+
+    def _join(self, pod: Pod, membership: Membership) -> None:
+        key, alone = membership.job, self._lone_job(pod)
+        created = alone.created if membership.source is GroupSource.MEMORY else ""
+        implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
+        if self._members.get(key, {}).get(pod.key) == implied:
+            return
+        self._leave(pod.key)
+        self._memberships[pod.key] = membership
+        self._members.setdefault(key, {})[pod.key] = implied
+        counts = self._implied.setdefault(key, Counter())
+        counts[implied] += 1
+        if counts[implied] == 1:
+            self._settle(key)
+
+    def _leave(self, pod: ObjectKey) -> None:
+        membership = self._memberships.pop(pod, None)
+        if membership is None:
+            return
+        key = membership.job
+        implied, counts = self._members[key].pop(pod), self._implied[key]
+        counts[implied] -= 1
+        if not counts[implied]:
+            del counts[implied]
+            if not counts:
+                del self._members[key], self._implied[key]
+            self._settle(key)
+
+    def _regroup(self, pods: Sequence[Pod]) -> None:
+        for pod in pods:
+            self.apply_pod(pod)
+        for watcher in self.watchers if pods else ():
+            watcher(pods)
 
     def _is_placed(self, pod: Pod) -> bool:
         return self._placements.is_committed(pod.key) and not pod.metadata.is_deleting
@@ -146,28 +217,39 @@ class JobIndex:
                 self._notify(job.key)
 
     def _class_changed(self, name: str) -> None:
+        if self._has_queues:
+            self._regroup(self._pods(self._placements.pods))
         for key, job in self._described.items():
             if job.priority_class == name:
                 self._settle(key)
 
     def _settle(self, key: JobKey) -> None:
         before = self._jobs.get(key)
+        implied = min(self._implied.get(key, ()), key=_precedence, default=None)
         if key in self._described:
-            self._jobs[key] = self._with_priority(self._described[key])
+            self._jobs[key] = self._completed(self._described[key], implied or Job(key=key))
+        elif implied and all(self._memberships[pod].source is GroupSource.MEMORY for pod in self._members[key]):
+            self._jobs[key] = implied
         else:
             self._jobs.pop(key, None)
         if self._jobs.get(key) != before:
             self._notify(key)
 
-    def _with_priority(self, job: Job) -> Job:
+    def _completed(self, job: Job, implied: Job) -> Job:
+        job = job if job.queue else replace(job, queue=implied.queue)
         if job.priority_class is None:
             return job
         named = self.priority_classes.get(job.priority_class)
         if named is None:
-            return replace(job, priority=max(self._members.get(job.key, {}).values(), default=0))
+            return replace(job, priority=implied.priority)
         return replace(job, priority=named.value, preemption_policy=job.preemption_policy or named.preemption_policy)
 
     def _notify(self, key: JobKey) -> None:
         pods = self._pods(self._members.get(key, ()))
         for watcher in self.watchers:
             watcher(pods)
+
+
+def _precedence(job: Job) -> tuple[Rank, str, str, str, float]:
+    """Order the definitions of members that disagree, so that their order of arrival does not matter."""
+    return (job.rank, job.queue, job.preemptibility, job.preemption_policy, job.preemption_delay)

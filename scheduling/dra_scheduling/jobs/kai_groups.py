@@ -1,14 +1,18 @@
 """Reads KAI's PodGroups into jobs. The checks are those of KAI's admission webhook."""
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
-from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, LAST_START_ANNOTATION, PodGroup, PodGroupSpec, SubGroup
 
 DEEPEST_TREE = 16
+SEGMENTS_ANNOTATION = "dra-scheduler.dev/segments"
+"""The fields of `Segments`, with commas. KAI writes the segment on each pod instead."""
+_SEGMENTS = re.compile(r"([^,]+),([1-9][0-9]{0,8}),([01])")
 
 
 def job_of_group(group: PodGroup) -> Job:
@@ -16,6 +20,7 @@ def job_of_group(group: PodGroup) -> Job:
     meta, spec = group.metadata, group.spec
     key = JobKey(meta.namespace, meta.name)
     problem = next(group_problems(spec), None)
+    segments = _SEGMENTS.fullmatch(meta.annotations.get(SEGMENTS_ANNOTATION, ""))
     return Job(
         key=key,
         uid=meta.uid,
@@ -24,6 +29,7 @@ def job_of_group(group: PodGroup) -> Job:
         priority_class=spec.priority_class_name,
         preemptibility=spec.preemptibility,
         root=_tree("", spec, _children(spec)) if problem is None else ONE_POD,
+        segments=Segments(segments[1], int(segments[2]), int(segments[3])) if segments else None,
         last_start=meta.annotations.get(LAST_START_ANNOTATION, ""),
         preemption_delay=duration_of(spec.preemption_delay) or 0.0,
         staleness_grace=duration_of(spec.staleness_grace_period),

@@ -13,6 +13,7 @@ from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
@@ -29,7 +30,16 @@ from dra_scheduling.model.storage import (
     StorageObject,
     VolumeAttachment,
 )
-from dra_scheduling.model.workloads import ReplicaSet, ReplicationController, SelectingObject, Service, StatefulSet
+from dra_scheduling.model.workloads import (
+    BatchJob,
+    CronJob,
+    Deployment,
+    ReplicaSet,
+    ReplicationController,
+    SelectingObject,
+    Service,
+    StatefulSet,
+)
 
 KubernetesObject = (
     Node
@@ -53,8 +63,9 @@ KubernetesObject = (
     | PodDisruptionBudget
 )
 
-SCHEDULER, BINDER, NODECLAIMS, KWOK = "scheduler", "binder", "nodeclaims", "kwok"
+SCHEDULER, BINDER, NODECLAIMS, KWOK, PODGROUPS = "scheduler", "binder", "nodeclaims", "kwok", "podgroups"
 """The roles of the operator."""
+_API_NAMES: Mapping[type, str] = {BatchJob: "Job", KubernetesPodGroup: "PodGroup"}
 
 
 class ApiKind(Value, frozen=True, kw_only=True):
@@ -75,7 +86,12 @@ class ApiKind(Value, frozen=True, kw_only=True):
     @property
     def name(self) -> str:
         """What objects say in their `kind`."""
-        return self.model.__name__
+        return _API_NAMES.get(self.model, self.model.__name__)
+
+    @property
+    def qualifier(self) -> str:
+        """What follows name and plural in messages and metrics: the group, where another kind has the same name."""
+        return f".{self.group}" if self.model is KubernetesPodGroup else ""
 
     @property
     def api_versions(self) -> tuple[str, ...]:
@@ -99,14 +115,15 @@ def _kind(
     )
 
 
-EVERY_ROLE = (SCHEDULER, BINDER, NODECLAIMS, KWOK)
+NODE_ROLES = (SCHEDULER, BINDER, NODECLAIMS, KWOK)
+GROUPERS = (SCHEDULER, PODGROUPS)
 PLANNERS = (SCHEDULER, NODECLAIMS, KWOK)
 
 REGISTRY: tuple[ApiKind, ...] = (
-    _kind(Node, "v1", "nodes", EVERY_ROLE),
+    _kind(Node, "v1", "nodes", NODE_ROLES),
     _kind(Namespace, "v1", "namespaces", (SCHEDULER,)),
     _kind(DeviceClass, "resource.k8s.io/v1", "deviceclasses", (SCHEDULER, BINDER)),
-    _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", EVERY_ROLE),
+    _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", NODE_ROLES),
     _kind(ResourceClaim, "resource.k8s.io/v1", "resourceclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(ResourceClaimTemplate, "resource.k8s.io/v1", "resourceclaimtemplates", (SCHEDULER, BINDER), "namespaced"),
     _kind(StorageClass, "storage.k8s.io/v1", "storageclasses", (SCHEDULER,)),
@@ -118,15 +135,19 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(PersistentVolumeClaim, "v1", "persistentvolumeclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(Service, "v1", "services", (SCHEDULER,), "namespaced"),
     _kind(ReplicationController, "v1", "replicationcontrollers", (SCHEDULER,), "namespaced"),
-    _kind(ReplicaSet, "apps/v1", "replicasets", (SCHEDULER,), "namespaced"),
-    _kind(StatefulSet, "apps/v1", "statefulsets", (SCHEDULER,), "namespaced"),
+    _kind(ReplicaSet, "apps/v1", "replicasets", GROUPERS, "namespaced"),
+    _kind(StatefulSet, "apps/v1", "statefulsets", GROUPERS, "namespaced"),
+    _kind(Deployment, "apps/v1", "deployments", GROUPERS, "namespaced"),
+    _kind(CronJob, "batch/v1", "cronjobs", GROUPERS, "namespaced"),
+    _kind(BatchJob, "batch/v1", "jobs", GROUPERS, "namespaced"),
     _kind(PriorityClass, "scheduling.k8s.io/v1", "priorityclasses", (SCHEDULER,)),
     _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
-    _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", (SCHEDULER,), "optional namespaced"),
+    _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", GROUPERS, "optional namespaced"),
+    _kind(KubernetesPodGroup, "scheduling.k8s.io/v1beta1,v1alpha2", "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(Queue, "scheduling.run.ai/v2", "queues", (SCHEDULER,), "optional"),
     _kind(QueueUsage, "dra-scheduler.dev/v1alpha1", "queueusages", (SCHEDULER,), "optional"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
-    _kind(Pod, "v1", "pods", EVERY_ROLE, "namespaced"),
+    _kind(Pod, "v1", "pods", (*NODE_ROLES, PODGROUPS), "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.
     _kind(DeviceTaintRule, "resource.k8s.io/v1,v1beta2", "devicetaintrules", (SCHEDULER,), "optional"),
     _kind(NodePool, "karpenter.sh/v1", "nodepools", (SCHEDULER, NODECLAIMS), "optional"),
@@ -137,3 +158,5 @@ REGISTRY: tuple[ApiKind, ...] = (
 )
 """All kinds, in the order in which a live cluster is read."""
 KIND_OF: Mapping[type[KubernetesObject], ApiKind] = {one.model: one for one in REGISTRY}
+KIND_NAMES: Mapping[type[KubernetesObject], str] = {one.model: one.name + one.qualifier for one in REGISTRY}
+"""What each kind is called in messages."""

@@ -3,6 +3,8 @@
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.workloads import MetadataObject
 
 POD_GROUP_ANNOTATION = "pod-group-name"
 SUBGROUP_LABEL = "kai.scheduler/subgroup-name"
@@ -103,4 +105,4 @@ class PriorityClass(Value, frozen=True):
     preemption_policy: str = ""
 
 
-JobObject = PodGroup | Topology | PriorityClass
+JobObject = PodGroup | KubernetesPodGroup | Topology | PriorityClass | MetadataObject

@@ -87,6 +87,12 @@ class PodResourceClaim(Value, frozen=True):
     resource_claim_template_name: str = ""
 
 
+class PodSchedulingGroup(Value, frozen=True):
+    """The PodGroup of Kubernetes that the pod belongs to."""
+
+    pod_group_name: str = ""
+
+
 class PodSchedulingGate(Value, frozen=True):
     """While a pod has a gate it is not scheduled."""
 
@@ -111,6 +117,7 @@ class PodSpec(Value, frozen=True):
     topology_spread_constraints: tuple[TopologySpreadConstraint, ...] = ()
     resource_claims: tuple[PodResourceClaim, ...] = ()
     scheduling_gates: tuple[PodSchedulingGate, ...] = ()
+    scheduling_group: PodSchedulingGroup = PodSchedulingGroup()
     volumes: tuple[Volume, ...] = ()
     priority: int = 0
     priority_class_name: str = ""

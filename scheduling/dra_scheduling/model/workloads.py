@@ -1,4 +1,4 @@
-"""Services and the controllers of pods. Only their selectors are read, for default topology spread."""
+"""Services and the controllers of pods. Selectors are read for default topology spread, metadata for grouping."""
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
@@ -44,4 +44,24 @@ class StatefulSet(Value, frozen=True):
     spec: LabelSelectorSpec = LabelSelectorSpec()
 
 
+class Deployment(Value, frozen=True):
+    """A Deployment (apps/v1)."""
+
+    metadata: ObjectMeta
+
+
+class BatchJob(Value, frozen=True):
+    """A Job (batch/v1)."""
+
+    metadata: ObjectMeta
+
+
+class CronJob(Value, frozen=True):
+    """A CronJob (batch/v1)."""
+
+    metadata: ObjectMeta
+
+
+MetadataObject = Deployment | BatchJob | CronJob
+OwnerObject = MetadataObject | ReplicaSet | StatefulSet
 SelectingObject = Service | ReplicationController | ReplicaSet | StatefulSet

@@ -9,7 +9,8 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.kinds import REGISTRY, KubernetesObject
+from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
@@ -24,12 +25,12 @@ T = TypeVar("T", bound=Value)
 
 KINDS: Mapping[tuple[str, str], type[KubernetesObject]] = {
     (kind.api_versions[0], kind.name): kind.model for kind in REGISTRY
-}
+} | {(api, "PodGroup"): KubernetesPodGroup for api in KIND_OF[KubernetesPodGroup].api_versions}
 STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim})
 """Kinds that are read in full, so that a field that is not read is none."""
 LEFT_TO_OTHERS = frozenset({"metadata", "status"})
-API_OF = {kind: (api_version, name) for (api_version, name), kind in KINDS.items()}
-VERSIONS = {(api.rpartition("/")[0], kind): api for api, kind in KINDS}
+API_OF = {kind.model: (kind.api_versions[0], kind.name) for kind in REGISTRY}
+VERSIONS = {(api.rpartition("/")[0], kind): api for api, kind in API_OF.values()}
 
 
 class InvalidObjectError(ValueError):

@@ -152,7 +152,7 @@ class Provider:
             if static_refusal(pod, node) is not None:
                 continue
             if takes_devices(daemon, allocatable):
-                maker = ClaimMaker({}, inventory.claim_templates)
+                maker = ClaimMaker({}, inventory.claim_templates, {})
                 waiting = maker.serve(with_uid(_daemon_pod(daemon, replace(pod, spec=pinned(spec, node.name)), node)))
                 yield from maker.claims.values()
                 yield waiting

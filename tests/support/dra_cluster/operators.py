@@ -175,13 +175,13 @@ class RunningOperator:
 
     def _has_seen(self, one: Json) -> bool:
         watched = {
-            kind.name: kind.plural
+            (kind.group, kind.name): kind.plural + kind.qualifier
             for kind in REGISTRY
             if kind.roles & set(self._settings.get("DRA_ROLES", DEFAULT_ROLES).split(","))
         }
-        if one["kind"] not in watched:
+        resource = watched.get((one["apiVersion"].rpartition("/")[0], one["kind"]))
+        if resource is None:
             return True
-        resource = watched[one["kind"]]
         return self.metric(f'dra_scheduler_watch_version{{resource="{resource}"}}') >= int(
             one["metadata"]["resourceVersion"]
         )

@@ -1,0 +1,1 @@
+"""Derives PodGroups from workloads. The role `podgroups` and the simulator use the same functions."""

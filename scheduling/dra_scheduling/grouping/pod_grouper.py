@@ -1,0 +1,224 @@
+"""Says which PodGroups should exist, given pods, their owners and custom workloads in any order."""
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.grouping.gang_shapes import SHAPES, GangShape, ShapeInput, UngroupableError, annotated_shape
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
+from dra_scheduling.jobs.membership import Grouping, GroupSource, class_name, group_key, membership_of
+from dra_scheduling.jobs.owner_index import LONGEST_LINEAGE, OwnerIndex
+from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind, default_class, owner_kind
+from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PodGroup, PodGroupSpec
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_specs import CustomWorkload
+from dra_scheduling.model.workloads import OwnerObject
+from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as
+
+MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
+NEVER_STALE = "-1s"
+
+
+class WorkloadKey(NamedTuple):
+    """Identifies a custom workload."""
+
+    kind: OwnerKind
+    key: ObjectKey
+
+
+class Ungroupable(NamedTuple):
+    """Why an owner gets no PodGroup."""
+
+    owner: OwnerReference
+    problem: str
+
+
+class _Wanted(NamedTuple):
+    owner: OwnerReference
+    pods: dict[ObjectKey, Pod]
+
+
+class PodGrouper:
+    """The methods that take in a change return the groups that it may concern."""
+
+    def __init__(self, scheduler_names: frozenset[str]) -> None:
+        self._scheduler_names = scheduler_names
+        self._owners = OwnerIndex()
+        self._pods: dict[ObjectKey, Pod] = {}
+        self._group_of: dict[ObjectKey, JobKey] = {}
+        self._wanted: dict[JobKey, _Wanted] = {}
+        self._labelled: dict[JobKey, OwnerReference] = {}
+        self._workloads: dict[WorkloadKey, CustomWorkload] = {}
+        self._unreadable: dict[WorkloadKey, str] = {}
+
+    @property
+    def groups(self) -> list[JobKey]:
+        """All groups that are wanted."""
+        return sorted({*self._wanted, *self._labelled})
+
+    def apply(self, value: KubernetesObject) -> set[JobKey]:
+        """Take in an object; all but pods and their owners are ignored."""
+        if isinstance(value, OwnerObject):
+            return self._regroup(self._owners.set_owner(type(value), key_of(value), value.metadata))
+        if isinstance(value, Pod) and value.spec.scheduler_name in self._scheduler_names:
+            self._pods[value.key] = value
+            return self._regroup([value.key])
+        return set()
+
+    def remove(self, value: KubernetesObject) -> set[JobKey]:
+        """Forget an object."""
+        if isinstance(value, OwnerObject):
+            return self._regroup(self._owners.set_owner(type(value), key_of(value), None))
+        if isinstance(value, Pod):
+            self._pods.pop(value.key, None)
+            self._owners.remove_pod(value.key)
+            return self._leave(value.key)
+        return set()
+
+    def set_workload(self, name: WorkloadKey, raw: Mapping[str, object] | None) -> set[JobKey]:
+        """Take in a custom workload as JSON, or with None forget it. Raises `InvalidObjectError` for bad metadata."""
+        before, problem = self._workloads.pop(name, None), self._unreadable.pop(name, None)
+        after = None if raw is None else self._read(name, raw)
+        if before == after and problem == self._unreadable.get(name):
+            return set()
+        namespace = name.key.namespace
+        touched = {key for key in self._wanted if key.namespace == namespace and name in self._lineage(key)}
+        if name.kind.grouped_by is GroupedBy.LABELS:
+            if before is not None:
+                self._labelled.pop(group_key(namespace, before.reference), None)
+            if after is not None and OwnerTerms.of(after.metadata).queue:
+                self._labelled[group_key(namespace, after.reference)] = after.reference
+            touched |= {group_key(namespace, one.reference) for one in (before, after) if one is not None}
+        return touched
+
+    def workloads(self, kind: OwnerKind) -> list[WorkloadKey]:
+        """Return the known workloads of a kind."""
+        return [name for name in self._workloads if name.kind is kind]
+
+    def unseen(self, key: JobKey) -> WorkloadKey | None:
+        """Return a workload that the group depends on and that is not known."""
+        return next((name for name in self._lineage(key) if name not in self._workloads), None)
+
+    def group(self, key: JobKey) -> PodGroup | Ungroupable | None:
+        """Return the PodGroup as it should be; None if it is not wanted, or its workload is not known."""
+        try:
+            if key in self._wanted:
+                return self._of_pods(key, self._wanted[key])
+            return self._of_labels(key, self._labelled[key]) if key in self._labelled else None
+        except UngroupableError as error:
+            return Ungroupable(self._wanted[key].owner if key in self._wanted else self._labelled[key], str(error))
+
+    def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
+        bare = {**raw, "spec": {}}
+        try:
+            value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else bare)
+        except InvalidObjectError as error:
+            value = read_as(CustomWorkload, bare)
+            self._unreadable[name] = f"{error.path}: {error.problem}"
+        # Without these, a change of its status is no change.
+        self._workloads[name] = replace(value, metadata=replace(value.metadata, resource_version="", generation=0))
+        return self._workloads[name]
+
+    def _regroup(self, pods: list[ObjectKey]) -> set[JobKey]:
+        touched: set[JobKey] = set()
+        for key in pods:
+            pod = self._pods[key]
+            membership = membership_of(pod, self._owners.apply_pod(pod), Grouping.SNAPSHOT)
+            touched |= self._leave(key)
+            is_alive = not pod.is_finished and not pod.metadata.is_deleting
+            if is_alive and membership is not None and membership.source is GroupSource.OWNER:
+                self._group_of[key] = membership.job
+                self._wanted.setdefault(membership.job, _Wanted(membership.owner, {})).pods[key] = pod
+                touched.add(membership.job)
+        return touched
+
+    def _leave(self, pod: ObjectKey) -> set[JobKey]:
+        key = self._group_of.pop(pod, None)
+        if key is None:
+            return set()
+        del self._wanted[key].pods[pod]
+        if not self._wanted[key].pods:
+            del self._wanted[key]
+        return {key}
+
+    def _lineage(self, key: JobKey) -> Iterator[WorkloadKey]:
+        """Yield the group's custom workload and those above it; the last one may not be known."""
+        owner = self._wanted[key].owner if key in self._wanted else None
+        for _ in range(LONGEST_LINEAGE):
+            if owner is None or not owner_kind(owner).plural:
+                return
+            name = WorkloadKey(owner_kind(owner), ObjectKey(key.namespace, owner.name))
+            yield name
+            owner = self._workloads[name].metadata.controller if name in self._workloads else None
+
+    def _of_labels(self, key: JobKey, owner: OwnerReference) -> PodGroup:
+        workload = self._workloads[WorkloadKey(owner_kind(owner), ObjectKey(key.namespace, owner.name))]
+        terms = _inherited(OwnerTerms.of(workload.metadata))
+        return _pod_group(key, owner, GangShape(1), terms)
+
+    def _of_pods(self, key: JobKey, wanted: _Wanted) -> PodGroup | None:
+        first = min(wanted.pods.values(), key=lambda pod: pod.rank)
+        lineage, owner = self._owners.lineage(first), wanted.owner
+        of_pod, default = lineage.terms.over(OwnerTerms.of(first.metadata)), lineage.default_class
+        names = [name for name in self._lineage(key) if name in self._workloads]
+        chain, terms = [self._workloads[name] for name in names], NO_TERMS
+        for one in chain:
+            terms = terms.below(OwnerTerms.of(one.metadata))
+        if owner_kind(owner).grouped_by is not GroupedBy.SPEC:
+            terms = terms.over(of_pod)
+            shape = annotated_shape(terms)
+        elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
+            return None
+        elif names[0] in self._unreadable:
+            raise UngroupableError(self._unreadable[names[0]])
+        else:
+            terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
+            shape = SHAPES[owner.kind](ShapeInput(chain[0], terms, list(wanted.pods.values())))
+            owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
+        named = class_name(first, terms, default) or first.spec.priority_class_name
+        return _pod_group(key, owner, shape, replace(terms, priority_class=named))
+
+
+def _inherited(terms: OwnerTerms) -> OwnerTerms:
+    """Return the terms that hold for a whole workload even if only a part has them: all but those of its shape."""
+    return OwnerTerms(
+        queue=terms.queue,
+        project=terms.project,
+        priority_class=terms.priority_class,
+        preemptibility=terms.preemptibility,
+        preemption_delay=terms.preemption_delay,
+        staleness_grace=terms.staleness_grace,
+    )
+
+
+def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms) -> PodGroup:
+    for text in (terms.preemption_delay, terms.staleness_grace):
+        if text and duration_of(text) is None:
+            raise UngroupableError(f'an annotation has "{text[:40]}" in place of a duration such as 90s')
+    direct = sum(not one.parent for one in shape.subgroups)
+    metadata = ObjectMeta(
+        name=key.name,
+        namespace=key.namespace,
+        labels=MANAGED_BY,
+        annotations={SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {},
+        owner_references=(OwnerReference(owner.api_version, owner.kind, owner.name, owner.uid),),
+    )
+    spec = PodGroupSpec(
+        min_member=None if direct else shape.minimum,
+        min_sub_group=(shape.minimum or direct) if direct else None,
+        sub_groups=shape.subgroups,
+        queue=terms.queue_name or DEFAULT_QUEUE,
+        priority_class_name=terms.priority_class,
+        preemptibility=terms.preemptibility,
+        topology_constraint=shape.constraint if shape.constraint.is_set else terms.constraint,
+        preemption_delay=terms.preemption_delay,
+        # A Knative revision below its scale still serves requests.
+        staleness_grace_period=terms.staleness_grace or (NEVER_STALE if terms.min_scale else ""),
+    )
+    return PodGroup(metadata, spec)

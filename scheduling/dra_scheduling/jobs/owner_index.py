@@ -1,0 +1,178 @@
+"""Follows controller references through Kubernetes' own workload kinds, of which only metadata is read."""
+
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.jobs.owner_kinds import (
+    DEPLOYMENT,
+    LWS_NAME,
+    TRAIN,
+    UNKNOWN_OWNER,
+    GroupedBy,
+    OwnerKind,
+    default_class,
+    owner_kind,
+)
+from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import OwnerObject
+
+LONGEST_LINEAGE = 8
+"""Owner references can form a cycle."""
+AWAITED = frozenset({("batch/v1", "Job"), ("apps/v1", "StatefulSet")})
+"""The kinds through which gangs commonly own their pods."""
+
+
+class OwnerKey(NamedTuple):
+    """Identifies an owner."""
+
+    api_version: str
+    kind: str
+    namespace: str
+    name: str
+
+
+class Lineage(msgspec.Struct, frozen=True, kw_only=True):
+    """What the owners of a pod say about it.
+
+    `subject` is the owner that decides about the group, and `kind` its entry. `unseen` is an owner that could make the
+    pod part of a gang and that is not known.
+    """
+
+    subject: OwnerReference | None = None
+    kind: OwnerKind = UNKNOWN_OWNER
+    terms: OwnerTerms = NO_TERMS
+    default_class: str = TRAIN
+    unseen: OwnerReference | None = None
+
+
+NO_LINEAGE = Lineage()
+
+
+class _Owner(NamedTuple):
+    uid: str
+    parent: OwnerReference | None
+    terms: OwnerTerms
+
+
+class _Family(msgspec.Struct):
+    """The pods of one controller, their lineage, and the owners that it was read from."""
+
+    namespace: str
+    controller: OwnerReference
+    pods: set[ObjectKey] = set()
+    lineage: Lineage = NO_LINEAGE
+    read: frozenset[OwnerKey] = frozenset()
+
+
+class OwnerIndex:
+    """Owners, and the pods below each. Objects may arrive in any order."""
+
+    def __init__(self) -> None:
+        self._owners: dict[OwnerKey, _Owner] = {}
+        self._families: dict[tuple[str, OwnerReference], _Family] = {}
+        self._family_of: dict[ObjectKey, _Family] = {}
+        self._readers: dict[OwnerKey, set[OwnerReference]] = {}
+
+    def lineage(self, pod: Pod) -> Lineage:
+        """Return the lineage of a pod, which need not have been applied."""
+        controller = pod.metadata.controller
+        if controller is None:
+            return NO_LINEAGE
+        family = self._families.get((pod.metadata.namespace, controller))
+        return self._walk(pod.metadata.namespace, controller)[0] if family is None else family.lineage
+
+    def apply_pod(self, pod: Pod) -> Lineage:
+        """Note the pod's controller, and return its lineage."""
+        key, controller = pod.key, pod.metadata.controller
+        family = self._family_of.get(key)
+        if family is not None:
+            if family.controller == controller:
+                return family.lineage
+            self.remove_pod(key)
+        if controller is None:
+            return NO_LINEAGE
+        family = self._families.get((key.namespace, controller))
+        if family is None:
+            family = self._families[key.namespace, controller] = _Family(key.namespace, controller)
+            self._trace(family)
+        family.pods.add(key)
+        self._family_of[key] = family
+        return family.lineage
+
+    def remove_pod(self, key: ObjectKey) -> None:
+        """Forget a pod."""
+        family = self._family_of.pop(key, None)
+        if family is not None:
+            family.pods.remove(key)
+            if not family.pods:
+                self._unlink(family)
+                del self._families[key.namespace, family.controller]
+
+    def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
+        """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
+        name = OwnerKey(KIND_OF[kind].api_versions[0], KIND_OF[kind].name, *key)
+        if meta is None:
+            self._owners.pop(name, None)
+        else:
+            self._owners[name] = _Owner(meta.uid, _parent(meta), OwnerTerms.of(meta))
+        changed: list[ObjectKey] = []
+        for controller in tuple(self._readers.get(name, ())):
+            family = self._families[key.namespace, controller]
+            before = family.lineage
+            self._trace(family)
+            if family.lineage != before:
+                changed += family.pods
+        return sorted(changed)
+
+    def _trace(self, family: _Family) -> None:
+        self._unlink(family)
+        family.lineage, family.read = self._walk(family.namespace, family.controller)
+        for key in family.read:
+            self._readers.setdefault(key, set()).add(family.controller)
+
+    def _unlink(self, family: _Family) -> None:
+        for key in family.read:
+            self._readers[key].remove(family.controller)
+            if not self._readers[key]:
+                del self._readers[key]
+
+    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey]]:
+        chain: dict[OwnerKey, OwnerReference] = {}
+        terms, unseen, reference = NO_TERMS, None, controller
+        for _ in range(LONGEST_LINEAGE):
+            key = OwnerKey(reference.api_version, reference.kind, namespace, reference.name)
+            chain[key] = reference
+            owner = self._owners.get(key)
+            if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
+                unseen = reference if key[:2] in AWAITED else None
+                break
+            terms = terms.below(owner.terms)
+            if owner.parent is None:
+                break
+            reference = owner.parent
+        owners = tuple(chain.values())
+        subject = _subject(owners, terms)
+        lineage = Lineage(
+            subject=subject, kind=owner_kind(subject), terms=terms, default_class=default_class(owners), unseen=unseen
+        )
+        return lineage, frozenset(chain)
+
+
+def _parent(meta: ObjectMeta) -> OwnerReference | None:
+    parent = meta.controller
+    # The workers of a LeaderWorkerSet belong to their leader pod, whose StatefulSet is named after the set.
+    if parent is not None and parent.kind == "Pod" and LWS_NAME in meta.labels:
+        return OwnerReference("apps/v1", "StatefulSet", meta.labels[LWS_NAME])
+    return parent
+
+
+def _subject(owners: tuple[OwnerReference, ...], terms: OwnerTerms) -> OwnerReference:
+    top = owner_kind(owners[-1]).grouped_by
+    if top is GroupedBy.SPEC or (top is GroupedBy.LABELS and not terms.asks_for_gang):
+        return owners[-1]
+    return next((one for one in owners if owner_kind(one) is DEPLOYMENT), owners[0])

@@ -1,0 +1,117 @@
+"""What the labels and annotations of a pod or an owner set for its job. The keys are KAI's."""
+
+import msgspec
+from msgspec.structs import astuple, replace
+
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.podgroups import (
+    NON_PREEMPTIBLE,
+    PREEMPTIBILITY_LABEL,
+    PREEMPTIBLE,
+    QUEUE_LABEL,
+    TopologyConstraint,
+)
+
+MIN_MEMBER_ANNOTATION = "kai.scheduler/batch-min-member"
+MIN_SCALE_ANNOTATION = "autoscaling.knative.dev/min-scale"
+SKIP_KEY = "kai.scheduler/skip-podgrouper"
+# The field that each key sets. Of two keys for one field the later one wins.
+LABEL_FIELDS = {
+    QUEUE_LABEL: "queue",
+    "project": "project",
+    "priorityClassName": "priority_class",
+    "ray.io/priority-class-name": "priority_class",
+    PREEMPTIBILITY_LABEL: "preemptibility",
+    SKIP_KEY: "skip",
+}
+ANNOTATION_FIELDS = {
+    MIN_MEMBER_ANNOTATION: "min_member",
+    "autoscaling.knative.dev/minScale": "min_scale",
+    MIN_SCALE_ANNOTATION: "min_scale",
+    "kai.scheduler/topology": "topology",
+    "kai.scheduler/topology-required-placement": "required_level",
+    "kai.scheduler/topology-preferred-placement": "preferred_level",
+    "kai.scheduler/segment-size": "segment_size",
+    "kai.scheduler/segment-topology-required-placement": "segment_required_level",
+    "kai.scheduler/segment-topology-preferred-placement": "segment_preferred_level",
+    "kai.scheduler/preemption-delay": "preemption_delay",
+    "kai.scheduler/staleness-grace-period": "staleness_grace",
+    SKIP_KEY: "skip",
+}
+_LABELS, _ANNOTATIONS = frozenset(LABEL_FIELDS), frozenset(ANNOTATION_FIELDS)
+_NO_GANG = frozenset({"", "0", "1"})
+
+
+class OwnerTerms(msgspec.Struct, frozen=True):
+    """The values as they were written; empty means unset."""
+
+    queue: str = ""
+    project: str = ""
+    priority_class: str = ""
+    preemptibility: str = ""
+    min_member: str = ""
+    min_scale: str = ""
+    topology: str = ""
+    required_level: str = ""
+    preferred_level: str = ""
+    segment_size: str = ""
+    segment_required_level: str = ""
+    segment_preferred_level: str = ""
+    preemption_delay: str = ""
+    staleness_grace: str = ""
+    skip: str = ""
+
+    @classmethod
+    def of(cls, meta: ObjectMeta) -> "OwnerTerms":
+        """Return the terms of one object; `NO_TERMS` itself if it has none."""
+        if _LABELS.isdisjoint(meta.labels) and _ANNOTATIONS.isdisjoint(meta.annotations):
+            return NO_TERMS
+        found = {field: meta.labels[key] for key, field in LABEL_FIELDS.items() if key in meta.labels}
+        found |= {field: meta.annotations[key] for key, field in ANNOTATION_FIELDS.items() if key in meta.annotations}
+        if found.get("preemptibility") not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
+            found.pop("preemptibility", None)
+        # A label passes no admission, so it must not grant the priority of the control plane.
+        if found.get("priority_class", "").startswith("system-"):
+            del found["priority_class"]
+        return cls(**found)
+
+    def over(self, other: "OwnerTerms") -> "OwnerTerms":
+        """Return these terms, with the other ones for what is unset here."""
+        if self is NO_TERMS or other is NO_TERMS:
+            return other if self is NO_TERMS else self
+        return OwnerTerms(*(own or rest for own, rest in zip(astuple(self), astuple(other), strict=True)))
+
+    def below(self, parent: "OwnerTerms") -> "OwnerTerms":
+        """Return an owner's terms together with its own owner's: the upper one's queue wins, else the lower one."""
+        merged = self.over(parent)
+        return replace(merged, queue=parent.queue) if parent.queue else merged
+
+    @property
+    def queue_name(self) -> str:
+        """The queue, empty if none is named."""
+        return self.queue or self.project
+
+    @property
+    def constraint(self) -> TopologyConstraint:
+        """The topology constraint; empty without a level."""
+        found = TopologyConstraint(self.topology, self.required_level, self.preferred_level)
+        return found if found.is_set else TopologyConstraint()
+
+    @property
+    def asks_for_gang(self) -> bool:
+        """Whether there is a constraint, or a minimum above 1 or one that cannot be read."""
+        return (self.min_member or self.min_scale) not in _NO_GANG or bool(self.required_level or self.preferred_level)
+
+    @property
+    def delay_seconds(self) -> float:
+        """The preemption delay."""
+        return max(duration_of(self.preemption_delay) or 0.0, 0.0) if self.preemption_delay else 0.0
+
+    @property
+    def grace_seconds(self) -> float | None:
+        """The staleness grace period, None if unset."""
+        return duration_of(self.staleness_grace)
+
+
+NO_TERMS = OwnerTerms()
