@@ -47,7 +47,7 @@ spec:
                     - rule: self.all(a, self.exists_one(b, b.nodeLabel == a.nodeLabel))
                       message: each nodeLabel may be used once
                     - rule: >-
-                        self.filter(a, has(a.alias)).all(a,
+                        self.all(a, !has(a.alias) ? true :
                         self.exists_one(b, b.nodeLabel == a.alias || (has(b.alias) ? b.alias == a.alias : false)))
                       message: an alias must name one level only
                     - rule: >-
