@@ -813,6 +813,16 @@ spec:
                       type: array
                       items:
                         type: string
+                    awaited:
+                      description: The UIDs of pods that have to go too, but are terminating or victims of another promise.
+                      type: array
+                      items:
+                        type: string
+                    destinations:
+                      description: The nodes that have room for the replacements of consolidated pods.
+                      type: array
+                      items:
+                        type: string
                     expires:
                       description: When the scheduler stops waiting for the victims.
                       type: string

@@ -16,6 +16,7 @@ from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 from dra_scheduling.topology.default_spread import default_constraints_of
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
 
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 DEFAULT_NAMESPACE = "dra-scheduler-system"
@@ -143,6 +144,20 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             3_600,
         ),
     ] = 30.0
+    eviction: Annotated[
+        EvictionMode,
+        _meta("Evict pods by preemption, reclaim and consolidation. report: only say on the pod who would have to go."),
+    ] = EvictionMode.ON
+    prefer: Annotated[Prefer, _meta("What to try first for a job that fits nowhere: a new node, or victims.")] = (
+        Prefer.PROVISION
+    )
+    budgets: Annotated[
+        BudgetPolicy,
+        _meta("PodDisruptionBudgets of victims. best-effort: violate one if there is no other way, as kube-scheduler."),
+    ] = BudgetPolicy.RESPECT
+    pod_consolidation: Annotated[
+        bool, _meta("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
+    ] = True
     scoring: Annotated[
         ScoringText,
         _meta(

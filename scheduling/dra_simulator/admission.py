@@ -131,14 +131,12 @@ def prioritized(pod: Pod, classes: Iterable[PriorityClass]) -> Pod:
     if pod.spec.priority:
         return pod
     wanted = pod.spec.priority_class_name
-    values = {**BUILT_IN_PRIORITIES, **{each.metadata.name: each.value for each in classes}}
-    if wanted:
-        priority = values.get(wanted, 0)
-    elif pod.metadata.uid:
-        priority = 0
-    else:
-        priority = max((each.value for each in classes if each.global_default), default=0)
-    return msgspec.structs.replace(pod, spec=msgspec.structs.replace(pod.spec, priority=priority)) if priority else pod
+    found = [one for one in classes if (one.metadata.name == wanted if wanted else one.global_default)]
+    chosen = max(found, key=lambda one: one.value, default=None) if wanted or not pod.metadata.uid else None
+    priority = BUILT_IN_PRIORITIES.get(wanted, 0) if chosen is None else chosen.value
+    policy = pod.spec.preemption_policy or ("" if chosen is None else chosen.preemption_policy)
+    spec = msgspec.structs.replace(pod.spec, priority=priority, preemption_policy=policy)
+    return msgspec.structs.replace(pod, spec=spec) if priority or policy else pod
 
 
 def time_after(values: Iterable[KubernetesObject]) -> str:

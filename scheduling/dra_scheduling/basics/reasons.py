@@ -37,6 +37,8 @@ class ClusterEvent(IntFlag):
     """A Queue came, changed or went."""
     SHARES = auto()
     """The fair shares of queues changed."""
+    VICTIMS = auto()
+    """A PodDisruptionBudget changed or went, so that other pods may be evicted."""
     MEMBERS = auto()
     """A member of a group was bound."""
     CHARGES = auto()

@@ -21,8 +21,9 @@ from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, cla
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.claim_book import ClaimBook, special_key
-from dra_scheduling.state.commitments import Commitment, Commitments
+from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.pod_commitment import Commitment
 
 
 class ChargeSources(NamedTuple):
@@ -129,7 +130,7 @@ class EntryReader(NamedTuple):
     def _stage(self, pod: Pod, commitment: Commitment | None) -> Stage:
         if commitment is None:
             return Stage.PENDING
-        if pod.metadata.is_deleting:
+        if pod.metadata.is_deleting or self.sources.placements.is_victim(pod.metadata.uid):
             return Stage.LEAVING
         return Stage.PROMISED if commitment.is_nominated else Stage.PLACED
 

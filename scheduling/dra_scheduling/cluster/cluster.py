@@ -177,6 +177,7 @@ class Cluster:
             return self.jobs.remove(kind, key)
         if kind is PodDisruptionBudget:
             self.budgets.pop(key, None)
+            return ClusterEvent.VICTIMS
         return self.inventory.remove(kind, key)
 
     def node_of(self, claim: NodeClaim) -> NodeState | None:
@@ -334,7 +335,7 @@ class Cluster:
                 return self._apply_namespace(value)
             case PodDisruptionBudget():
                 self.budgets[value.key] = value
-                return ClusterEvent.NOTHING
+                return ClusterEvent.VICTIMS
             case ResourceSlice():
                 reach = self.pools.apply(value)
                 self.pools.teach(PoolKey(value.spec.driver, value.spec.pool.name), self.ledger)

@@ -9,6 +9,7 @@ It stands beside the cluster and not in `state/`, because NodeClaims are part of
 
 from collections.abc import Collection, Iterable, Iterator
 from enum import Enum, auto
+from functools import partial
 from types import TracebackType
 from typing import NamedTuple, Self, TypeVar
 
@@ -17,8 +18,9 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.cluster.successors import claim_for_successor, successor_of
 from dra_scheduling.devices import PoolIndex
-from dra_scheduling.devices.ledger import Held, Ledger, Source, special_owner
+from dra_scheduling.devices.ledger import Held, Ledger, Source
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
@@ -33,8 +35,9 @@ from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
-from dra_scheduling.state.commitments import Commitments, PlannedPlacement
+from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.planned_placements import PlannedPlacement
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 
 EVICTED_AT = "9999-12-31T23:59:59Z"
@@ -145,6 +148,16 @@ class Statement:
             if claim.key not in self._originals:
                 self._note(self._originals, claim.key, claim)
             self._settle_claim(claim.key)
+
+    def recreate(self, pod: Pod) -> Pod:
+        """Return the pending pod that a controller would create for one that is gone, with its templates' claims."""
+        successor = successor_of(pod)
+        for claim in filter(None, map(self._claims.get, claim_keys(pod).values())):
+            if (fresh := claim_for_successor(claim, pod)) is not None:
+                self._journal.note(partial(self._claims.apply, claim))
+                self._claims.apply(fresh)
+        self._put_pod(successor, None)
+        return successor
 
     def close(self, node: str) -> None:
         """Let the node be gone for pods that look for one; those that are on it stay unless they are evicted.
@@ -340,7 +353,7 @@ class Statement:
 
     def _keys_of(self, pod: Pod) -> tuple[ObjectKey, ...]:
         """Return the claims of the pod that the statement has changed."""
-        special = (key for key, claim in self._originals.items() if special_owner(claim) == pod.metadata.uid)
+        special = (claim.key for claim in self._claims.special_claims_of(pod) if claim.key in self._originals)
         named = (key for key in claim_keys(pod).values() if key in self._originals)
         return tuple(dict.fromkeys((*named, *special)))
 
@@ -350,7 +363,8 @@ class Statement:
         if before is None:
             return
         original = self._originals[key].status
-        gone = {uid for uid, one in self._evicted.items() if one.as_ is EvictedAs.GONE}
+        evictions = filter(None, (self._evicted.get(user.uid) for user in original.reserved_for))
+        gone = {one.pod.metadata.uid for one in evictions if one.as_ is EvictedAs.GONE}
         users = tuple(user for user in original.reserved_for if user.uid not in gone)
         is_left = bool(original.reserved_for) and not users and not self._claims.intended_consumers(key)
         allocation = self._allocated.get(key, None if is_left else original.allocation)

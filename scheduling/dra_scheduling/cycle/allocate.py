@@ -35,6 +35,7 @@ NewBudget = Callable[[], SearchBudget]
 """Called when a pod's turn comes."""
 RELEASED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.VOLUMES
 """What the end of a pod, or of a nomination, may free."""
+WAITING_FOR_VICTIMS = "WaitingForVictims"
 SELECTED_NODE_LABEL = "selected-node"
 REGULAR = "Regular"
 DEFAULT_BACKOFF_LIMIT = 3
@@ -152,6 +153,6 @@ def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: Sear
         return outcome, steps
     if node in cluster.nodes and cluster.placements.awaits_victims(promise):
         message = f"nominated to node {node}, waiting for terminating pods to release their resources"
-        return waiting(pod, Refusal(reason="WaitingForVictims", message=message, wake=outcome.wake | RELEASED)), steps
+        return waiting(pod, Refusal(reason=WAITING_FOR_VICTIMS, message=message, wake=outcome.wake | RELEASED)), steps
     cluster.forget(pod.metadata.uid)
     return outcome, steps

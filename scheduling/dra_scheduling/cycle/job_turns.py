@@ -3,7 +3,7 @@
 The queue holds pods. When a member of a gang has its turn, the other pending members are decided with it.
 """
 
-from collections.abc import Generator, Iterable
+from collections.abc import Generator, Iterable, Sequence
 from contextlib import closing
 
 from msgspec.structs import replace
@@ -17,13 +17,17 @@ from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition
 from dra_scheduling.cycle.forced_deletions import ForcedDeletions
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.pending_pods import PendingPods
+from dra_scheduling.cycle.preempt import Preemption
 from dra_scheduling.cycle.provision import Provisioner, is_for_nodes
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import keeper_of
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
+from dra_scheduling.victims.preemptor import next_step
+from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
@@ -32,12 +36,14 @@ LEAST_STEPS = 25
 class JobTurns:
     """Decides about the pods that the queue hands out, and puts each back according to its outcome."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the parts of the loop
         self,
         cluster: Cluster,
         pods: PendingPods,
         provisioner: Provisioner | None,
         forced: ForcedDeletions,
+        preemption: Preemption,
+        *,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
     ) -> None:
@@ -47,7 +53,7 @@ class JobTurns:
         self._order = JobOrder(cluster, pods.queue)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
-        self.is_promise_ended = False
+        self._preemption, self._promises = preemption, preemption.promises
 
     def planned(
         self, provisioner: Provisioner, vanished: VanishedSlices, now: float
@@ -68,11 +74,13 @@ class JobTurns:
             plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
+            if isinstance(condition, Unschedulable) and self._preemption.may_help(condition):
+                self._promises.retries[condition.pod.metadata.uid] = now
         if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
         of_nodes = decided(*others)
         conditions = (*of_nodes.conditions, *plans.conditions)
-        return replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions)
+        return self._promises.added_to(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
@@ -87,24 +95,21 @@ class JobTurns:
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
                 if spent >= steps:
                     break
-        return decided(*self._considered(outcomes.values(), now))
+        return self._promises.added_to(decided(*self._considered(outcomes.values(), now)))
 
     def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect; return the steps that it took."""
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
-        promise = self.cluster.placements.promise_of(pod.metadata.uid)
         try:
             fellows = filter(self._pods.queue.may_try, fellows_of(self.cluster, pod))
-            found, steps = allocate_job(self.cluster, (pod, *fellows), budget, self._hints)
+            found, steps = self._decide((pod, *fellows), budget, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+            self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        finally:
-            if promise is not None and self.cluster.placements.promise_of(pod.metadata.uid) is None:
-                self.is_promise_ended = True
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             outcomes[outcome.pod.metadata.uid] = self._forced.explained(outcome)
@@ -112,6 +117,34 @@ class JobTurns:
             # The minimum was met without it, so it has another turn as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
+
+    def _decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
+        """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
+        promises = self._promises
+        if held := promises.held_by(pods):
+            pods = next_step(self.cluster, pods)
+            if waiting := promises.while_written(pods, now):
+                return waiting, 0
+            held = promises.valid(promises.held_by(pods), now)
+        found, steps = allocate_job(self.cluster, pods, budget, self._hints)
+        if held:
+            found = promises.after_turn(held, found)
+        if not found or isinstance(found[0], Assignment):
+            return found, steps
+        refused = [one for one in found if isinstance(one, Unschedulable)]
+        if not self._may_evict(refused, now):
+            return found, steps
+        searched, more = self._preemption.search(refused, now, budget.is_late)
+        return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
+
+    def _may_evict(self, refused: Sequence[Unschedulable], now: float) -> bool:
+        if not any(map(self._preemption.may_help, refused)):
+            return False
+        if self._provisioner is None:
+            return True
+        if any(keeper_of(self.cluster, one.pod) for one in refused):
+            return False
+        return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
 
     def _hints(self, pod: Pod) -> NodeHints:
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
@@ -122,6 +155,7 @@ class JobTurns:
         found: list[Assignment | PodCondition] = []
         for outcome in outcomes:
             told = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
+            told = self._promises.told(outcome) or told
             self._settle(told or outcome, now)
             if isinstance(outcome, Unschedulable):
                 self.refused[outcome.pod.metadata.uid] = outcome

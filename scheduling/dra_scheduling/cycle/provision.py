@@ -183,6 +183,13 @@ class Provisioner:
             return nominated_behind_others(outcome.pod, node)
         return self._gather(outcome, now)
 
+    def has_given_up(self, outcome: Unschedulable, now: float) -> bool:
+        """Whether no new node can help the pod: there is no NodePool, a plan said so just now, or a launch failed."""
+        known = self._refusals.get(outcome.pod.metadata.uid)
+        if known is not None:
+            return known.is_current or not known.since or now < known.since + REPLAN_SECONDS
+        return not self._cluster.inventory.pools or not is_for_nodes(outcome)
+
     def _gather(self, outcome: Unschedulable, now: float) -> Unschedulable | None:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid

@@ -144,6 +144,12 @@ class SchedulingQueue:
             if entry is not None and entry.state is EntryState.WAITING:
                 self._let_try(pod.metadata.uid, entry, now)
 
+    def retry_at(self, uid: str, when: float) -> None:
+        """Make a pod that waits for a change ready at that time at the latest."""
+        entry = self._entries.get(uid)
+        if entry is not None and entry.state is EntryState.WAITING:
+            self._set_timer(when, uid, entry)
+
     def may_try(self, pod: Pod) -> bool:
         """Whether the pod is in the queue and not backing off."""
         entry = self._entries.get(pod.metadata.uid)
@@ -172,11 +178,12 @@ class SchedulingQueue:
         if isinstance(outcome, Assignment):
             self.withdraw(uid)
             return
+        # First, since a member of a gang may still be listed under what it waited for.
+        self._enter(uid, entry, EntryState.WAITING)
         entry.wake, entry.settled, entry.is_due = outcome.wake, now, False
         entry.tries += 1
         entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
         pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
-        self._enter(uid, entry, EntryState.WAITING)
         entry.claims = _claims_of(entry.pod) if entry.wake & ClusterEvent.CLAIMS else ()
         entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(entry.node_claim)

@@ -44,6 +44,9 @@ class CycleReporter(Protocol):
     def nominated(self, pods: int) -> None:
         """Take note that the API server has a NodeClaim for so many more pods."""
 
+    def evicted_in_vain(self, pods: int) -> None:
+        """Take note that a promise was given up after so many of its victims were evicted."""
+
     def disrupting(self, decision: Decision) -> None:
         """Take note that nodes were chosen to be removed."""
 
@@ -77,6 +80,9 @@ class SilentReporter:
         """Do nothing."""
 
     def nominated(self, pods: int) -> None:
+        """Do nothing."""
+
+    def evicted_in_vain(self, pods: int) -> None:
         """Do nothing."""
 
     def disrupting(self, decision: Decision) -> None:

@@ -27,6 +27,8 @@ from dra_scheduling.cycle.forced_deletions import ForcedDeletions
 from dra_scheduling.cycle.job_turns import LEAST_STEPS, JobTurns
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
 from dra_scheduling.cycle.pending_pods import PendingPods
+from dra_scheduling.cycle.preempt import Preemption
+from dra_scheduling.cycle.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.provision import Provisioner, ProvisionState
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
@@ -69,6 +71,9 @@ class Scheduler:
         there = tuple(objects)
         for value in there:
             self.cluster.apply(value)
+        for promise in () if state is None else self.cluster.placements.promised():
+            # Its BindRequest may be on its way out.
+            self.cluster.forget(promise.assignment.pod.metadata.uid)
         for assignment in known.assignments:
             self.cluster.assume(assignment)
         for promise in known.promises:
@@ -89,7 +94,17 @@ class Scheduler:
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
         self._late: list[tuple[Event, float]] = []
-        self._turns = JobTurns(self.cluster, self._pods, self._provisioner, self._forced, deadlines, reporter)
+        self._promises = PromisedJobs(self.cluster, self._pods, reporter)
+        self._preemption = Preemption(self.cluster, settings.eviction, self._promises, known.paused_searches)
+        self._turns = JobTurns(
+            self.cluster,
+            self._pods,
+            self._provisioner,
+            self._forced,
+            self._preemption,
+            deadlines=deadlines,
+            reporter=reporter,
+        )
         self._has_looked = False
         self._openings = self.cluster.topology.openings
 
@@ -116,6 +131,7 @@ class Scheduler:
         self._has_looked = False
         if not self._is_leading and self._plan is None:
             return NO_DECISIONS
+        self._preemption.begin()
         decisions = self._decide_pods(now, steps)
         self._let_in(now)
         if self.is_busy or decisions != NO_DECISIONS or self._disruptor is None:
@@ -170,6 +186,7 @@ class Scheduler:
             vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),
             promises=self.cluster.placements.promised(),
+            paused_searches=dict(self._preemption.paused),
             allocations=self.cluster.claims.assumed(),
             node_claims=self.cluster.inventory.assumed(),
         )
@@ -252,11 +269,12 @@ class Scheduler:
                 self._pods.queue.wake_nominated(name, now)
         self._retry(self._vanished.changed(value), now)
         self._pods.queue.wake(change, now, known, value)
+        self._promises.observe(value, now)
 
     def _let_in(self, now: float) -> None:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
-        if self._turns.is_promise_ended and self._plan is None:
-            self._turns.is_promise_ended = False
+        if self._promises.has_released and self._plan is None:
+            self._promises.has_released = False
             self._retry(RELEASED, now)
         openings = self.cluster.topology.openings
         if openings != self._openings and self._plan is None:
@@ -264,6 +282,7 @@ class Scheduler:
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
 
     def _forget_plan(self, uid: str) -> None:
+        self._preemption.paused.pop(uid, None)
         if self._provisioner is not None:
             self._provisioner.forget(uid)
 

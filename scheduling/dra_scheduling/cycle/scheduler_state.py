@@ -12,6 +12,7 @@ from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.preempt import PausedSearch
 from dra_scheduling.cycle.provision import ProvisionState
 from dra_scheduling.cycle.share_changes import Shares
 from dra_scheduling.devices.ledger import Charge, Cooldown
@@ -27,6 +28,7 @@ from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArg
 from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 CYCLE_PODS = 100
 
@@ -51,6 +53,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     grouping: Grouping = Grouping.SNAPSHOT
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
+    eviction: EvictionSettings = DEFAULT_EVICTION
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
@@ -81,6 +84,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
+    paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)
     node_claims: tuple[NodeClaim, ...] = ()

@@ -137,6 +137,11 @@ class PoolIndex:
         pool = self._pools.get(key)
         return NO_NODE if pool is None else pool.reach
 
+    def is_shared(self, key: PoolKey) -> bool:
+        """Whether more than one node may reach devices of the pool."""
+        pool = self._pools.get(key)
+        return pool is not None and (bool(pool.wide) or len(pool.nodes) > 1)
+
     def problem(self, key: PoolKey) -> PoolProblem | None:
         """Return why a pool's devices must not be handed out, or None where they may or where there is no such pool."""
         pool = self._pools.get(key)

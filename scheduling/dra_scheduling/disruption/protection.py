@@ -8,7 +8,7 @@ from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
-from dra_scheduling.topology.pod_selectors import holds, requirements_of
+from dra_scheduling.topology.pod_selectors import is_covered
 
 
 def is_protected(metadata: ObjectMeta) -> bool:
@@ -27,7 +27,7 @@ def pod_protection(
         if _asks_to_stay(pod, now):
             return f"pod {pod.key} has the annotation {DO_NOT_DISRUPT}"
     for pod in moved:
-        found = [one for key, one in budgets.items() if key.namespace == pod.key.namespace and _covers(one, pod)]
+        found = [one for one in budgets.values() if is_covered(pod, one)]
         if len(found) > 1:
             names = ", ".join(sorted(one.key.name for one in found))
             return f"pod {pod.key} has several PodDisruptionBudgets ({names}), and cannot be evicted for that"
@@ -44,8 +44,3 @@ def _asks_to_stay(pod: Pod, now: float) -> bool:
         return written is not None
     seconds = duration_of(written)
     return seconds is not None and now < seconds_of(pod.metadata.creation_timestamp) + seconds
-
-
-def _covers(budget: PodDisruptionBudget, pod: Pod) -> bool:
-    selector = budget.spec.selector
-    return selector is not None and holds(requirements_of(selector), pod.metadata.labels)

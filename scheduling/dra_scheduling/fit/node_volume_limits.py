@@ -96,7 +96,7 @@ def wanted_attachments(book: VolumeBook, pod: Pod) -> WantedAttachments | None:
 def limit_exceeded(driver: str, limit: int) -> Refusal:
     """Return the refusal of a node that would have too many volumes of the driver."""
     message = f"node(s) exceed max volume count: driver {driver} attaches at most {limit}"
-    return volume_refusal("VolumeLimitExceeded", message, ClusterEvent.NODE)
+    return volume_refusal("VolumeLimitExceeded", message, ClusterEvent.NODE | ClusterEvent.ROOM)
 
 
 @lru_cache

@@ -89,6 +89,9 @@ class Rule(Generic[Prepared]):
     is_of_instance_type: ClassVar[bool] = False
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""
 
+    is_monotone: ClassVar[bool] = True
+    """Whether evicting pods never makes it refuse a host, so that a refusal without all victims is a proof."""
+
     @property
     def plugin(self) -> str:
         """The plugin of kube-scheduler that does the same."""
@@ -124,6 +127,8 @@ class Rule(Generic[Prepared]):
 
 class DomainRule(Rule[tuple[Domains, ...]]):
     """A rule about topology domains. It prepares one `Domains` for each term, and its verdicts are never cached."""
+
+    is_monotone: ClassVar[bool] = False
 
     def signature(self, pod: Pod, view: RuleView) -> Hashable:
         """Return what the rule reads of the pod, None if it neither filters nor scores for it."""

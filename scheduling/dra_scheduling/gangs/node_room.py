@@ -12,7 +12,6 @@ from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.state.node_state import NodeState
 
@@ -28,12 +27,6 @@ class PodRoom(NamedTuple):
 
     pods: int
     limit: str
-
-
-def is_node_local(cluster: Cluster, pool: PoolOnNode) -> bool:
-    """Whether only one node has devices or counters of the pool."""
-    whole = cluster.pools.find(pool.key)
-    return whole is not None and not whole.wide and len(whole.nodes) == 1
 
 
 class NodeRoom:
@@ -66,7 +59,7 @@ class NodeRoom:
         pools = self._cluster.pools.on_node(state.place)
         board, requests = SearchSpace(pools, self._cluster.ledger), self.own_requests(query)
         # The change log does not name the nodes that lose a device in common, so such devices count as free here.
-        common = sum(pool.everything << at for at, pool, _ in board.pools if not is_node_local(self._cluster, pool))
+        common = sum(pool.everything << at for at, pool, _ in board.pools if self._cluster.pools.is_shared(pool.key))
         for alternatives in requests:
             pods = sum(min(_bounds(ask, query, board, common)) for ask in alternatives)
             if pods <= room.pods:

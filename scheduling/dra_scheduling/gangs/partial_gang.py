@@ -12,7 +12,6 @@ from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.member_view import MemberView, SearchEffort
-from dra_scheduling.gangs.node_room import is_node_local
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.gangs.topology_domains import path_of
 from dra_scheduling.model.ids import ObjectKey
@@ -114,7 +113,7 @@ class PartialGang:
         return (
             state.signature,
             devices.content,
-            tuple(None if is_node_local(cluster, pool) else pool for pool in pools),
+            tuple(pool if cluster.pools.is_shared(pool.key) else None for pool in pools),
             tuple(bool(nodes & bit) for nodes in fitting),
             tuple(path_of(cluster, labels, node)[:depth] for labels, depth in self._levels),
         )

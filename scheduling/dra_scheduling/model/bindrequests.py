@@ -74,11 +74,14 @@ class BindPromise(Value, frozen=True, kw_only=True):
 
     When they are gone, the scheduler replaces the decision by one without a promise. At `expires` (RFC 3339) it gives
     up. `reason` is `PREEMPT`, `RECLAIM` or `CONSOLIDATE`; `victim_claims` are the victims' claims as `namespace/name`.
+    `awaited` are the UIDs of pods that leave anyway, `destinations` the nodes that have room for moved victims.
     """
 
     reason: str
     victims: tuple[Victim, ...] = ()
     victim_claims: tuple[str, ...] = ()
+    awaited: tuple[str, ...] = ()
+    destinations: tuple[str, ...] = ()
     expires: str = ""
 
 

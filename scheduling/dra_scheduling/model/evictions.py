@@ -15,6 +15,8 @@ class PodDisruptionBudgetStatus(Value, frozen=True):
     """How many of its pods may be evicted now, kept by the disruption controller."""
 
     disruptions_allowed: int = 0
+    disrupted_pods: dict[str, str] = {}
+    """The pods, by name, whose eviction is counted already."""
 
 
 class PodDisruptionBudget(Value, frozen=True):

@@ -121,6 +121,7 @@ class PodSpec(Value, frozen=True):
     volumes: tuple[Volume, ...] = ()
     priority: int = 0
     priority_class_name: str = ""
+    preemption_policy: str = ""
     termination_grace_period_seconds: int | None = None
 
 

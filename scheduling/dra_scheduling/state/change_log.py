@@ -14,6 +14,7 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices.indexed_slice import Reach
 
 KEPT_ENTRIES = 50_000
+KEPT_CURSORS = 8
 
 
 class Everything(Enum):
@@ -39,6 +40,7 @@ class ChangeLog:
         "_entries",
         "_oldest",
         "_start",
+        "_tried",
         "journal",
         "shared_takes",
         "upheavals",
@@ -49,6 +51,8 @@ class ChangeLog:
         self._base = 0
         self._oldest = 0
         self._start: LogMark | None = None
+        self._tried: list[tuple[int, frozenset[str]]] = []
+        """The nodes that the open statement had changed at some cursors, so that none is read twice."""
         self._entries: list[str] = []
         self.shared_takes = 0
         """How often a device that many nodes reach was taken: a fit found before is to be verified before use."""
@@ -100,9 +104,13 @@ class ChangeLog:
         start = self._start
         if start is None:
             return frozenset()
-        if start.shared_takes != self.shared_takes:
+        if start.shared_takes != self.shared_takes or start.end < self._oldest:
             return Everything.EVERYTHING
-        return self.since(start.end)
+        cursor, nodes = self._tried[-1] if self._tried else (start.end, frozenset[str]())
+        if later := self._entries[cursor - self._base :]:
+            nodes = nodes if nodes.issuperset(later) else nodes.union(later)
+            self._tried[KEPT_CURSORS:] = [(self.end, nodes)]
+        return nodes
 
     def begin(self) -> None:
         """Drop no entries until `rewind` has come back to this point for the last time."""
@@ -119,4 +127,6 @@ class ChangeLog:
     def rewind(self, mark: LogMark) -> None:
         """Drop what was noted since the mark, because all of it has been undone."""
         del self._entries[mark.end - self._base :]
+        while self._tried and self._tried[-1][0] > mark.end:
+            self._tried.pop()
         self._oldest, self.shared_takes, self.upheavals = mark.oldest, mark.shared_takes, mark.upheavals

@@ -15,53 +15,20 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.model.bindrequests import (
     FAILED,
     BindRequest,
-    ExtendedResourceClaimAllocation,
-    ResourceClaimAllocation,
-    VolumeBinding,
 )
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_key
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse
 from dra_scheduling.state.change_log import ChangeLog
-from dra_scheduling.state.claim_book import ClaimBook, Intent
-from dra_scheduling.state.node_state import NodeState, PodCharge, charge_of
+from dra_scheduling.state.claim_book import ClaimBook
+from dra_scheduling.state.node_state import NodeState, PodCharge
+from dra_scheduling.state.planned_placements import PlannedPlacement, Plans
+from dra_scheduling.state.pod_commitment import Commitment, derive_commitment
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.placed_pods import PlacedPod
 
-SPECIAL_ENTRY = "<extended-resources>"
+HIGHEST_PRIORITY = 2**31
 UseVolumes = Callable[[ObjectKey, VolumeUse | None], ClusterEvent]
-
-
-class Commitment(msgspec.Struct, frozen=True):
-    """What one pod takes: room on a node, devices through the claims that get them, and volumes."""
-
-    pod_uid: str
-    node: str
-    charge: PodCharge
-    intents: tuple[Intent, ...]
-    volumes: tuple[VolumeBinding, ...]
-    is_nominated: bool = False
-
-
-class PlannedPlacement(msgspec.Struct, frozen=True):
-    """A decision of this process. It counts until the API shows another BindRequest than `seen`, or a newer one."""
-
-    assignment: Assignment
-    seen: BindRequest | None
-    promise: Promise | None = None
-    """Set if the pod is only nominated."""
-
-    def is_ended_by(self, pod: Pod) -> bool:
-        """Whether this state of the pod replaces the decision: no BindRequest follows a nomination or a plain pod."""
-        if self.promise is not None:
-            return bool(pod.spec.node_name) or pod.metadata.is_deleting
-        return bool(pod.spec.node_name) and self.assignment.is_plain
-
-    def is_followed_by(self, request: BindRequest) -> bool:
-        """Whether this state of the pod's BindRequest cannot be older than the decision."""
-        if self.seen is None or self.seen.metadata.uid != request.metadata.uid:
-            return True
-        return self.seen.metadata.generation < request.metadata.generation
 
 
 class Commitments:
@@ -74,12 +41,14 @@ class Commitments:
         "_commitments",
         "_key_of",
         "_nodes",
-        "_plans",
         "_pod_of",
         "_requests",
         "_topology",
         "_use_volumes",
+        "lowest_priority",
+        "node_watchers",
         "on_change",
+        "plans",
         "pods",
     )
 
@@ -100,7 +69,11 @@ class Commitments:
         self._changes = changes
         self._requests: dict[ObjectKey, dict[ObjectKey, BindRequest]] = {}
         self._pod_of: dict[ObjectKey, ObjectKey] = {}
-        self._plans: dict[str, PlannedPlacement] = {}
+        self.plans = Plans(self._victim_changed)
+        self.lowest_priority = HIGHEST_PRIORITY
+        """No pod has a lower priority than this."""
+        self.node_watchers: list[Callable[[str], object]] = []
+        """Each is called with a node on which a pod has changed in any way, except by trial."""
         self._commitments: dict[ObjectKey, Commitment] = {}
         self._key_of: dict[str, ObjectKey] = {}
         self._by_node: dict[str, dict[str, PodCharge]] = {}
@@ -139,6 +112,14 @@ class Commitments:
         key = self._key_of.get(pod_uid)
         return key is not None and self.pods[key].metadata.is_deleting
 
+    def is_victim(self, pod_uid: str) -> bool:
+        """Whether a promise evicts the pod."""
+        return pod_uid in self.plans.victims
+
+    def takes_room(self, pod_uid: str) -> bool:
+        """Whether the pod is counted on a node."""
+        return pod_uid in self._key_of
+
     def pods_on(self, node: str) -> tuple[Pod, ...]:
         """Return the pods that take room on a node, bound or not, in scheduling order."""
         pods = (self.pods[self._key_of[uid]] for uid in self._by_node.get(node, ()))
@@ -148,11 +129,15 @@ class Commitments:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""
         before = self.pods.get(pod.key)
         self.pods[pod.key] = pod
+        self.lowest_priority = min(self.lowest_priority, pod.spec.priority)
         if before is not None and before.metadata.uid != pod.metadata.uid:
-            self._plans.pop(before.metadata.uid, None)
-        plan = self._plans.get(pod.metadata.uid)
+            self.plans.set(before.metadata.uid, None)
+        plan = self.plans.get(pod.metadata.uid)
         if plan is not None and plan.is_ended_by(pod):
-            del self._plans[pod.metadata.uid]
+            self.plans.set(pod.metadata.uid, None)
+        is_new = before is None or before.metadata.uid != pod.metadata.uid
+        if is_new and (request := self._own_request(pod)) is not None and _is_for(request, pod):
+            self.plans.follow(pod, None, request)
         return self._settle(pod.key)
 
     def remove_pod(self, key: ObjectKey) -> ClusterEvent:
@@ -160,7 +145,7 @@ class Commitments:
         pod = self.pods.pop(key, None)
         if pod is None:
             return ClusterEvent.NOTHING
-        self._plans.pop(pod.metadata.uid, None)
+        self.plans.set(pod.metadata.uid, None)
         return self._settle(key)
 
     def apply_bind_request(self, request: BindRequest) -> ClusterEvent:
@@ -168,13 +153,11 @@ class Commitments:
         key = request.pod_key
         former = self._pod_of.get(request.key, key)
         change = self.remove_bind_request(request.key) if former != key else ClusterEvent.NOTHING
-        self._requests.setdefault(key, {})[request.key] = request
+        before = self._requests.setdefault(key, {}).get(request.key)
+        self._requests[key][request.key] = request
         self._pod_of[request.key] = key
-        pod = self.pods.get(key)
-        is_ours = pod is not None and _is_for(request, pod) and request.key == key
-        plan = self._plans.get(pod.metadata.uid) if pod is not None and is_ours else None
-        if plan is not None and plan.is_followed_by(request):
-            del self._plans[plan.assignment.pod.metadata.uid]
+        if (pod := self._owner_of(request)) is not None:
+            self.plans.follow(pod, before, request)
         return change | self._settle(key)
 
     def remove_bind_request(self, name: ObjectKey) -> ClusterEvent:
@@ -182,7 +165,9 @@ class Commitments:
         key = self._pod_of.pop(name, None)
         if key is None:
             return ClusterEvent.NOTHING
-        del self._requests[key][name]
+        request = self._requests[key].pop(name)
+        if (pod := self._owner_of(request)) is not None:
+            self.plans.follow(pod, request, None)
         if not self._requests[key]:
             del self._requests[key]
         return self._settle(key)
@@ -199,15 +184,20 @@ class Commitments:
 
     def promise_of(self, pod_uid: str) -> Promise | None:
         """Return what is held for the pod, if it is nominated to a node."""
-        plan = self._plans.get(pod_uid)
+        plan = self.plans.get(pod_uid)
         return None if plan is None else plan.promise
 
     def promised(self) -> tuple[Promise, ...]:
         """Return all nominations to nodes."""
-        return tuple(plan.promise for plan in self._plans.values() if plan.promise is not None)
+        return tuple(plan.promise for plan in self.plans if plan.promise is not None)
 
     def awaits_victims(self, promise: Promise) -> bool:
-        """Whether a victim still has its room, or a claim that only victims used still has its devices."""
+        """Whether a victim still has its room, or a claim that only victims used still has its devices.
+
+        The victims of other promises on the node count too: until they are gone, their room is taken twice.
+        """
+        if any(map(self.is_victim, self._by_node.get(promise.assignment.node, ()))):
+            return True
         claims = (claim.status for key in promise.victim_claims if (claim := self._claims.get(key)) is not None)
         return any(uid in self._key_of for uid in promise.victims) or any(
             status.allocation is not None and all(user.uid in promise.victims for user in status.reserved_for)
@@ -216,13 +206,13 @@ class Commitments:
 
     def plan_of(self, pod_uid: str) -> PlannedPlacement | None:
         """Return the decision about the pod that the API does not show yet."""
-        return self._plans.get(pod_uid)
+        return self.plans.get(pod_uid)
 
     def set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> ClusterEvent:
         """Count this decision about the pod, and no other; return what kind of pending pods this could help."""
         journal = self._changes.journal
         if journal.is_open:
-            before = self._plans.get(pod.metadata.uid)
+            before = self.plans.get(pod.metadata.uid)
             journal.note(lambda: self._set_plan(pod, before))
         return self._set_plan(pod, plan)
 
@@ -233,27 +223,38 @@ class Commitments:
 
     def assumed(self) -> tuple[Assignment, ...]:
         """Return the placements that the API does not show yet."""
-        return tuple(plan.assignment for plan in self._plans.values() if plan.promise is None)
+        return tuple(plan.assignment for plan in self.plans if plan.promise is None)
 
     def forget(self, pod_uid: str) -> ClusterEvent:
         """Count a placement or nomination no longer."""
-        plan = self._plans.get(pod_uid)
+        plan = self.plans.get(pod_uid)
         return ClusterEvent.NOTHING if plan is None else self.set_plan(plan.assignment.pod, None)
+
+    def _owner_of(self, request: BindRequest) -> Pod | None:
+        pod = self.pods.get(request.pod_key)
+        return pod if pod is not None and _is_for(request, pod) and request.key == pod.key else None
+
+    def _victim_changed(self, uid: str) -> None:
+        if uid in self._key_of:
+            self._notify(self._key_of[uid])
+
+    def _notify(self, key: ObjectKey) -> None:
+        if self.on_change is not None:
+            self.on_change(key)
+        if self.node_watchers and not self._changes.journal.is_open and key in self._commitments:
+            for watcher in self.node_watchers:
+                watcher(self._commitments[key].node)
 
     def _own_request(self, pod: Pod) -> BindRequest | None:
         return self._requests.get(pod.key, {}).get(pod.key)
 
     def _set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> ClusterEvent:
-        if plan is None:
-            self._plans.pop(pod.metadata.uid, None)
-        else:
-            self._plans[pod.metadata.uid] = plan
+        self.plans.set(pod.metadata.uid, plan)
         return self._settle(pod.key)
 
     def _settle(self, key: ObjectKey) -> ClusterEvent:
         change = self._commit(key)
-        if self.on_change is not None:
-            self.on_change(key)
+        self._notify(key)
         pod, now = self.pods.get(key), self._commitments.get(key)
         placed = None if pod is None or now is None else PlacedPod(pod, now.node, now.is_nominated)
         opened = self._topology.observe_pod(key, pod, placed)
@@ -305,36 +306,7 @@ class Commitments:
         pod = self.pods.get(key)
         if pod is None or pod.is_finished:
             return None
-        plan, requests = self._plans.get(pod.metadata.uid), self.living(pod)
-        node = pod.spec.node_name
-        intents: tuple[Intent, ...] = ()
-        volumes: tuple[VolumeBinding, ...] = ()
-        of_claims = pod.status.node_allocatable_resource_claim_statuses if node else ()
-        # A decision for the pod's node knows better than the status, which may be left over from an earlier attempt.
-        status = pod.status.extended_resource_claim_status
-        mappings = () if status is None else status.request_mappings
-        if requests and node in {"", requests[0].spec.selected_node}:
-            mappings = _mappings(requests[0].spec.extended_resource_claim_allocation)
-        if plan is not None and plan.promise is not None:
-            if not node and not requests:
-                return _nominated(pod, plan.assignment)
-        elif plan is not None:
-            of_claims = of_claims or plan.assignment.of_node
-            node = node or plan.assignment.node
-            mappings = _mappings(plan.assignment.extended) if node == plan.assignment.node else mappings
-            intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
-            volumes = plan.assignment.volumes
-            requests = [request for request in requests if request.key != key]
-        for request in requests:
-            spec = request.spec
-            node = node or spec.selected_node
-            of_claims = of_claims or spec.node_allocatable_resource_claim_statuses
-            volumes += spec.volume_bindings
-            said = _intents(pod, spec.resource_claim_allocations, spec.extended_resource_claim_allocation)
-            intents += tuple(_told_apart(intent, request) for intent in said) if intents else said
-        return (
-            Commitment(pod.metadata.uid, node, charge_of(pod, of_claims, mappings), intents, volumes) if node else None
-        )
+        return derive_commitment(pod, self.plans.get(pod.metadata.uid), self.living(pod))
 
     def living(self, pod: Pod) -> list[BindRequest]:
         """Return the BindRequests that may be carried out for the pod; ours, which has the pod's name, comes first.
@@ -342,19 +314,8 @@ class Commitments:
         There is one at most unless somebody else writes some, too: then the devices of all of them are spoken for.
         """
         requests = self._requests.get(pod.key, {}).values()
-        living = [request for request in requests if _is_for(request, pod) and request.phase != FAILED]
+        living = [one for one in requests if _is_for(one, pod) and one.phase != FAILED and one.spec.promise is None]
         return sorted(living, key=lambda request: (request.key != pod.key, request.key))
-
-
-def _nominated(pod: Pod, assignment: Assignment) -> Commitment:
-    intents = tuple(one._replace(is_promised=True) for one in _intents(pod, assignment.claims, assignment.extended))
-    # What serves its extended resources is decided when it is placed.
-    charge = msgspec.structs.replace(charge_of(pod, assignment.of_node), from_plugin=())
-    return Commitment(pod.metadata.uid, assignment.node, charge, intents, assignment.volumes, is_nominated=True)
-
-
-def _mappings(extended: ExtendedResourceClaimAllocation | None) -> tuple[ContainerExtendedResourceRequest, ...]:
-    return () if extended is None else extended.container_mappings
 
 
 def _room(commitment: Commitment) -> tuple[str, str, PodCharge]:
@@ -373,20 +334,3 @@ def _leaves_room(before: Commitment, now: Commitment | None) -> bool:
 def _is_for(request: BindRequest, pod: Pod) -> bool:
     """Whether the BindRequest means this pod and not an earlier one of its name."""
     return (request.pod_uid or pod.metadata.uid) == pod.metadata.uid
-
-
-def _intents(
-    pod: Pod, claims: tuple[ResourceClaimAllocation, ...], extended: ExtendedResourceClaimAllocation | None
-) -> tuple[Intent, ...]:
-    intents = [
-        Intent(entry.name, key, entry.allocation, entry.claim_uid)
-        for entry in claims
-        if (key := claim_key(pod, entry.name)) is not None
-    ]
-    if extended is not None:
-        intents.append(Intent(SPECIAL_ENTRY, None, extended.allocation, special=extended))
-    return tuple(intents)
-
-
-def _told_apart(intent: Intent, request: BindRequest) -> Intent:
-    return intent._replace(entry=f"{intent.entry} of {request.metadata.name}")

@@ -6,6 +6,7 @@ from typing import Generic, TypeVar
 import msgspec
 
 from dra_scheduling.basics.requirements import Requirement
+from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.pods import Pod
 
@@ -140,3 +141,13 @@ def _text(requirement: Requirement) -> str:
     if len(requirement.values) == 1:
         return f"{key}{'!=' if requirement.excludes else '='}{values}"
     return f"{key} {'notin' if requirement.excludes else 'in'} ({values})"
+
+
+def is_covered(pod: Pod, budget: PodDisruptionBudget) -> bool:
+    """Whether the budget selects the pod, as the Eviction API sees it."""
+    selector, meta = budget.spec.selector, pod.metadata
+    return (
+        selector is not None
+        and budget.metadata.namespace == meta.namespace
+        and holds(requirements_of(selector), meta.labels)
+    )

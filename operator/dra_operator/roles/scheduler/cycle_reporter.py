@@ -14,6 +14,7 @@ from dra_operator.metrics import (
     OUTCOMES,
     PLAN_SECONDS,
     QUEUE,
+    VICTIMS_IN_VAIN,
 )
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.loop import Backlog
@@ -39,6 +40,10 @@ class MetricsReporter(SilentReporter):
     def decided(self, outcome: Outcome | Nominated) -> None:
         """Count a decision about a pod."""
         OUTCOMES.labels(type(outcome).__name__.lower()).inc()
+
+    def evicted_in_vain(self, pods: int) -> None:
+        """Count the victims of a promise that was given up."""
+        VICTIMS_IN_VAIN.inc(pods)
 
     def nominated(self, pods: int) -> None:
         """Count pods that have a NodeClaim now."""

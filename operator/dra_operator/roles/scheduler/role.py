@@ -37,6 +37,7 @@ from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.topology.default_spread import default_constraints_of
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
 
 WRITERS = 16
@@ -255,6 +256,12 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         profile=settings.scoring,
+        eviction=EvictionSettings(
+            mode=settings.eviction,
+            prefer=settings.prefer,
+            budgets=settings.budgets,
+            consolidation=settings.pod_consolidation,
+        ),
         topology_args=TopologyArgs(
             hard_pod_affinity_weight=settings.hard_pod_affinity_weight,
             ignore_preferred_terms_of_existing_pods=settings.ignore_preferred_terms_of_existing_pods,

@@ -1,0 +1,151 @@
+"""The life of promises in the loop: made, waited for, and replaced by a placement or withdrawn.
+
+The promises themselves are in the cluster, which also reads them from BindRequests, so nothing here outlives a call.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, in_short
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS
+from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.pending_pods import PendingPods
+from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
+from dra_scheduling.state.planned_placements import as_promise
+from dra_scheduling.victims.occupants import Tenure
+from dra_scheduling.victims.promises import is_void, promised
+from dra_scheduling.victims.victim_search import Victims
+from dra_scheduling.wire import KubernetesObject
+
+SHOWN_VICTIMS = 5
+WRITE_SECONDS = 1.0
+# A place may become free elsewhere.
+MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMAINS | ClusterEvent.CLAIMS
+
+
+class PromisedJobs:
+    """Gathers what happens to promises during one call of `decide`."""
+
+    def __init__(self, cluster: Cluster, pods: PendingPods, reporter: CycleReporter) -> None:
+        self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
+        self._made: dict[str, Assignment] = {}
+        self._withdrawn: dict[str, Assignment] = {}
+        self.retries: dict[str, float] = {}
+        """By pod UID, when a pod has another turn even if nothing happens."""
+        self.has_released = False
+        """Whether a promise has ended, so that other pods may fit."""
+
+    def observe(self, value: KubernetesObject, now: float) -> None:
+        """Give a turn at once to pods whose last victim or claim is gone, or whose node is."""
+        placements = self._placements
+        if isinstance(value, Node) and value.name not in self._cluster.nodes:
+            due = [one for one in placements.promised() if one.assignment.node == value.name]
+        elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim):
+            waiting = placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
+            due = [one for one in waiting if not placements.awaits_victims(one)]
+        else:
+            return
+        for one in due:
+            self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def held_by(self, pods: Iterable[Pod]) -> list[Promise]:
+        """Return the promises of these pods."""
+        return [one for pod in pods if (one := self._placements.promise_of(pod.metadata.uid)) is not None]
+
+    def while_written(self, pods: Sequence[Pod], now: float) -> list[Outcome]:
+        """Return the outcomes of a job whose promises are being written: one decision must not overtake another."""
+        uids = [pod.metadata.uid for pod in pods]
+        if self._pods.in_flight.isdisjoint(uids) and self._made.keys().isdisjoint(uids):
+            return []
+        found = self._waiting(pods)
+        self.retries.update(dict.fromkeys(uids, now + WRITE_SECONDS))
+        return found
+
+    def valid(self, held: list[Promise], now: float) -> list[Promise]:
+        """Return the promises of a job, or withdraw them if they no longer hold."""
+        if held and is_void(self._cluster, held, now):
+            self._give_up(held)
+            return []
+        return held
+
+    def after_turn(self, held: Sequence[Promise], found: Sequence[Outcome]) -> Sequence[Outcome]:
+        """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
+        if any(isinstance(one, Assignment) for one in found):
+            self.withdraw(held)
+        elif any(map(self._placements.awaits_victims, held)):
+            return self._waiting([one.pod for one in found])
+        else:
+            self._give_up(held)
+        return found
+
+    def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
+        """Promise the victims' place to the job, and return what its pods wait for."""
+        displaced = self.held_by(one.pod for one in found.pods if one.standing.tenure is Tenure.NOMINATED)
+        self.withdraw(displaced)
+        for assignment in promised(self._cluster, found, now):
+            self._placements.promise(as_promise(assignment))
+            self._made[assignment.pod.metadata.uid] = assignment
+        return self._waiting(pods)
+
+    def told(self, outcome: Outcome) -> Nominated | None:
+        """Return the condition of a pod that has a promise."""
+        if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
+            return None
+        node = held[0].assignment.node
+        return Nominated(pod=outcome.pod, message=outcome.message, reasons=outcome.reasons, wake=MAY_FIT, node=node)
+
+    def added_to(self, decisions: Decisions) -> Decisions:
+        """Return the decisions with the promises of this call. All pods have been settled."""
+        while self.retries:
+            self._pods.queue.retry_at(*self.retries.popitem())
+        if not self._made and not self._withdrawn:
+            return decisions
+        made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
+        self._pods.in_flight.update(made)
+        replaced = {*made, *(one.pod.metadata.uid for one in decisions.assignments)}
+        return replace(
+            decisions,
+            promises=decided(*made.values()).bind_groups,
+            withdrawn_promises=tuple(one for uid, one in withdrawn.items() if uid not in replaced),
+        )
+
+    def _give_up(self, held: Sequence[Promise]) -> None:
+        placements = self._placements
+        uids = [victim.uid for one in held if one.assignment.promise for victim in one.assignment.promise.victims]
+        self._reporter.evicted_in_vain(
+            sum(placements.is_terminating(uid) or not placements.takes_room(uid) for uid in uids)
+        )
+        self.withdraw(held)
+
+    def withdraw(self, held: Iterable[Promise]) -> None:
+        """End the promises, and have their BindRequests deleted unless another decision replaces them."""
+        for one in held:
+            uid = one.assignment.pod.metadata.uid
+            self.has_released = True
+            if self._placements.promise_of(uid) is not None:
+                self._cluster.forget(uid)
+            if self._made.pop(uid, None) is None:
+                self._withdrawn[uid] = one.assignment
+
+    def _waiting(self, pods: Sequence[Pod]) -> list[Outcome]:
+        held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
+        terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
+        self.retries.update({uid: seconds_of(one.expires) for uid, one in terms.items()})
+        names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)
+        awaited = "waiting for terminating pods to release their resources"
+        if names:
+            reason = next(iter(terms.values())).reason
+            awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
+        found: list[Outcome] = []
+        for pod in pods:
+            own = held.get(pod.metadata.uid)
+            message = f"its gang is {awaited}" if own is None else f"nominated to node {own.node}, {awaited}"
+            reasons = (FoldedReason(reason=WAITING_FOR_VICTIMS, message=message, nodes=0),)
+            found.append(Waiting(pod=pod, message=message, reasons=reasons, wake=MAY_FIT))
+        return found

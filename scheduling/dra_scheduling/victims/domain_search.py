@@ -1,0 +1,185 @@
+"""Finds an irreducible set of victims in one domain: a node for a lone pod, a topology domain for a gang.
+
+Counting proposes a set. If the job does not fit with it, the set is doubled until it does or all units are released.
+Then units are put back, the most important first. Where counting is exact, all this takes one placement.
+"""
+
+import heapq
+from bisect import bisect_left
+from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import combinations
+from typing import NamedTuple
+
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.bounds import RoomBound
+from dra_scheduling.victims.trials import Trials
+from dra_scheduling.victims.units import FREE, Cost, Unit, occupants_of
+
+FEW_UNITS = 10
+"""The subsets of so many units are searched for a cheaper set."""
+SUBSET_TRIALS = 24
+
+
+class Solution(NamedTuple):
+    """With these units gone, the job has this placement."""
+
+    units: Sequence[Unit]
+    assignments: tuple[Assignment, ...]
+
+
+class DomainSearch:
+    """Remembers which sets were tried in one domain. Units are always passed in order, the first victim first."""
+
+    def __init__(self, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound]) -> None:
+        self._trials, self._nodes, self._bounds = trials, nodes, bounds
+        self._counted: set[Unit] = set()
+        self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {frozenset(): ()}
+
+    def unmet_bound(self, units: Iterable[Unit]) -> RoomBound | None:
+        """Return a bound that proves these units to be too few."""
+        wanted = set(units)
+        self._restore(self._counted - wanted)
+        self._release(wanted - self._counted)
+        return next((bound for bound in self._bounds if not bound.is_met), None)
+
+    def placement(self, units: Sequence[Unit]) -> tuple[Assignment, ...]:
+        """Return the job's placement with exactly these units gone, empty if there is none."""
+        if self.unmet_bound(units):
+            return ()
+        key = frozenset(units)
+        if key not in self._tried:
+            self._trials.evict_only(occupants_of(units))
+            self._tried[key] = self._trials.place(self._nodes)
+        return self._tried[key]
+
+    def grow(self, units: Sequence[Unit]) -> Solution | None:
+        """Return a set that makes room; None if not even all units do, or the budget is spent."""
+        if self.unmet_bound(units):
+            return None
+        guess = self._guess(units)
+        if found := self.placement(guess):
+            return Solution(guess, found)
+        order = list(units)
+        if len(self._nodes) > 1 and len(units) > FEW_UNITS:
+            # A few empty nodes are of more use than a little room on many.
+            order = list(dict.fromkeys((*guess, *sorted(units, key=lambda one: (one.tier, one.occupants[0].node)))))
+        low, high = 0, max(2 * len(guess), FEW_UNITS)
+        while not self.placement(order[:high]):
+            if high >= len(order) or self._trials.is_spent:
+                return None
+            low, high = high, 2 * high
+        high = min(high, len(order))
+        size = bisect_left(range(high), 1, lo=low, key=lambda size: bool(self.placement(order[:size])))
+        chosen = set(order[:size])
+        return Solution([unit for unit in units if unit in chosen], self.placement(order[:size]))
+
+    def shrink(self, found: Solution) -> Solution:
+        """Return the solution without the units that it does not need."""
+        used = {one.node for one in found.assignments}
+        near = [unit for unit in found.units if any(one.node in used for one in unit.occupants)]
+        if len(near) < len(found.units) and (placed := self.placement(near)):
+            found = Solution(near, placed)
+        self.unmet_bound(found.units)
+        for unit in reversed(found.units):
+            if not self._may_spare(unit):
+                continue
+            if self._trials.is_spent and len(used) > 1:
+                return self._shrink_by_node(found)
+            fewer = [other for other in found.units if other is not unit]
+            if placed := self.placement(fewer):
+                found = Solution(fewer, placed)
+            self.unmet_bound(found.units)
+        return found
+
+    def subsets(
+        self, units: Sequence[Unit], cost: Callable[[Sequence[Unit]], Cost | None], most: int
+    ) -> list[list[Unit]]:
+        """Return some subsets of at most so many of the first units that meet the bounds, the cheapest first.
+
+        Those whose cost is None are left out.
+        """
+        free = [unit for unit in units if unit.tier == FREE]
+        paid = [unit for unit in units if unit.tier != FREE][:FEW_UNITS]
+        sets = [[*free, *some] for size in range(1, min(most, len(paid)) + 1) for some in combinations(paid, size)]
+        self._trials.steps += len(sets) * len(paid)
+        priced = [(price, one) for one in sets if not self.unmet_bound(one) and (price := cost(one)) is not None]
+        return [one for _, one in sorted(priced, key=lambda pair: pair[0])[:SUBSET_TRIALS]]
+
+    def _shrink_by_node(self, found: Solution) -> Solution:
+        """Put units back while each member keeps its node, which is cheap however large the gang is."""
+        kept = list(found.units)
+        for unit in reversed(found.units):
+            nodes = {one.node for one in unit.occupants}
+            fewer = [other for other in kept if other is not unit]
+            self._trials.evict_only(occupants_of(fewer))
+            if self._trials.still_fit(one for one in found.assignments if one.node in nodes):
+                kept = fewer
+        placed = self.placement(kept)
+        return Solution(kept, placed) if placed else found
+
+    def _guess(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return an irreducible set that meets the bounds."""
+        if len(self._nodes) > 1:
+            self.unmet_bound(())
+            for bound in reversed(self._bounds):
+                self._fill(bound, units)
+        for unit in reversed(units):
+            if unit in self._counted and self._may_spare(unit):
+                self._restore((unit,))
+        return [unit for unit in units if unit in self._counted]
+
+    def _fill(self, bound: RoomBound, units: Sequence[Unit]) -> None:
+        """Release units until the bound is met, always on the node where room for another pod is cheapest."""
+        places = {unit: place for place, unit in enumerate(units)}
+        by_node: dict[str, list[Unit]] = {}
+        for unit in units:
+            for node in {one.node for one in unit.occupants}:
+                by_node.setdefault(node, []).append(unit)
+        heap: list[tuple[tuple[object, ...], str]] = []
+
+        def offer(node: str) -> None:
+            before = bound.slots
+            some = self._release_slot(bound, by_node[node])
+            if some:
+                pods = sum(len(unit.occupants) for unit in some if unit.tier != FREE)
+                gained = min(bound.slots, bound.count) - before
+                heapq.heappush(heap, ((max(unit.tier for unit in some), pods / gained, places[some[-1]]), node))
+                self._restore(some)
+
+        for node in () if bound.is_met else by_node:
+            offer(node)
+        while heap and not bound.is_met:
+            _, node = heapq.heappop(heap)
+            self._release_slot(bound, by_node[node])
+            if bound.slots < bound.count:
+                offer(node)
+
+    def _release_slot(self, bound: RoomBound, units: Sequence[Unit]) -> list[Unit]:
+        """Release and return the first units that make room for one more pod; none if all of them do not."""
+        before, some = bound.slots, list[Unit]()
+        for unit in units:
+            if unit not in self._counted:
+                some.append(unit)
+                self._release((unit,))
+                if bound.slots > before:
+                    return some
+        self._restore(some)
+        return []
+
+    def _may_spare(self, unit: Unit) -> bool:
+        self._restore((unit,))
+        is_met = all(bound.is_met for bound in self._bounds)
+        self._release((unit,))
+        return is_met
+
+    def _release(self, units: Iterable[Unit]) -> None:
+        for unit in units:
+            self._counted.add(unit)
+            for bound in self._bounds:
+                bound.release(unit.occupants)
+
+    def _restore(self, units: Iterable[Unit]) -> None:
+        for unit in units:
+            self._counted.remove(unit)
+            for bound in self._bounds:
+                bound.restore(unit.occupants)

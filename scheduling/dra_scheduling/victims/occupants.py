@@ -1,0 +1,160 @@
+"""The pods on each node, as possible victims. This is a cache: a node is read again after it has changed."""
+
+from collections import Counter
+from collections.abc import Hashable, Iterable, Mapping
+from enum import IntEnum
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.jobs.job import LONE_POD
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.state.change_log import Everything
+
+DEVICES = "devices"
+"""Stands beside the names of resources for the number of DRA devices."""
+KEPT_TABLES = 64
+
+
+class Tenure(IntEnum):
+    """How a pod is on its node. The first three can make room, the cheapest first."""
+
+    LEAVING = 0
+    """Terminating, or the victim of a promise."""
+    NOMINATED = 1
+    RUNNING = 2
+    BINDING = 3
+    FOREIGN = 4
+    """A pod of another scheduler, or a static pod."""
+
+
+class Standing(NamedTuple):
+    """What the right to evict a pod depends on. Many pods have the same."""
+
+    tenure: Tenure
+    queue: str
+    priority: int
+    is_preemptible: bool
+    is_preemptibility_set: bool
+
+
+class Occupant:
+    """A pod that takes room on a node. `started` is in seconds since 1970."""
+
+    def __init__(self, cluster: Cluster, pod: Pod, node: str) -> None:
+        self._cluster = cluster
+        self.pod, self.node = pod, node
+        self.job = job = cluster.jobs.job_of(pod)
+        self.standing = Standing(
+            _tenure(cluster, pod), job.queue, job.priority, job.is_preemptible, bool(job.preemptibility)
+        )
+        self.is_grouped = job.key.kind != LONE_POD
+        self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
+
+    @property
+    def is_leaving(self) -> bool:
+        """Whether it goes in any case."""
+        return self.standing.tenure is Tenure.LEAVING
+
+    @property
+    def claims(self) -> list[ResourceClaim]:
+        """Its claims, the special claim included."""
+        book = self._cluster.claims
+        return [*filter(None, map(book.get, claim_keys(self.pod).values())), *book.special_claims_of(self.pod)]
+
+    @cached_property
+    def devices(self) -> frozenset[DeviceID]:
+        """The devices that it uses or is promised, alone or with others."""
+        allocations = [claim.status.allocation for claim in self.claims]
+        if (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
+            allocations += [intent.allocation for intent in commitment.intents]
+        return frozenset([device for one in allocations for device in held_by("", one).everything])
+
+    @cached_property
+    def gain(self) -> Mapping[str, int]:
+        """The most that its eviction frees, by resource. A device that is promised counts for the nominated pod."""
+        cluster, count = self._cluster, len(self.devices)
+        if self.is_leaving:
+            count = sum(len(cluster.ledger.holders(device)) <= 1 for device in self.devices)
+        return {**cluster.placements.charges_on(self.node)[self.pod.metadata.uid].amounts, DEVICES: count}
+
+
+class Occupants:
+    """The occupants of all nodes. Call `refresh` before a search, and read them while nobody is evicted by trial."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.on: dict[str, list[Occupant]] = {}
+        self.by_uid: dict[str, Occupant] = {}
+        self.standings = Counter[Standing]()
+        self.shared_pools: dict[str, frozenset[PoolKey]] = {}
+        """By node, the pools that other nodes reach too. Most nodes have no entry."""
+        self._tables: dict[Hashable, dict[str, Any]] = {}
+        self._cursor = -1
+        self._stale: set[str] = set()
+        cluster.placements.node_watchers.append(self._touch)
+        cluster.jobs.watchers.append(self._jobs_changed)
+
+    def refresh(self) -> None:
+        """Read the nodes again that have changed."""
+        changed = self.cluster.changes.since(self._cursor)
+        stale = {*self.on, *self.cluster.nodes} if changed is Everything.EVERYTHING else self._stale | changed
+        self._cursor, self._stale = self.cluster.changes.end, set()
+        for node in stale:
+            self._drop(node)
+        for node in stale:
+            if node in self.cluster.nodes:
+                self._read(node)
+
+    def table(self, key: Hashable) -> dict[str, Any]:
+        """Return a cache by node name, from which a node's entry is dropped when the node changes."""
+        table = self._tables[key] = self._tables.pop(key, {})
+        if len(self._tables) > KEPT_TABLES:
+            del self._tables[next(iter(self._tables))]
+        return table
+
+    def of(self, pods: Iterable[Pod]) -> list[Occupant]:
+        """Return those of the pods that take room on a known node."""
+        return [one for pod in pods if (one := self.by_uid.get(pod.metadata.uid)) is not None]
+
+    def _touch(self, node: str) -> None:
+        if node in self.on:
+            self._stale.add(node)
+
+    def _jobs_changed(self, pods: Iterable[Pod]) -> None:
+        self._stale.update(one.node for one in self.of(pods))
+
+    def _drop(self, node: str) -> None:
+        self.shared_pools.pop(node, None)
+        for table in self._tables.values():
+            table.pop(node, None)
+        for one in self.on.pop(node, ()):
+            del self.by_uid[one.pod.metadata.uid]
+            self.standings[one.standing] -= 1
+            if not self.standings[one.standing]:
+                del self.standings[one.standing]
+
+    def _read(self, node: str) -> None:
+        cluster = self.cluster
+        found = self.on[node] = [Occupant(cluster, pod, node) for pod in cluster.placements.pods_on(node)]
+        self.by_uid.update({one.pod.metadata.uid: one for one in found})
+        self.standings.update([one.standing for one in found])
+        pools = cluster.pools.on_node(cluster.nodes[node].place)
+        if shared := frozenset(pool.key for pool in pools if cluster.pools.is_shared(pool.key)):
+            self.shared_pools[node] = shared
+
+
+def _tenure(cluster: Cluster, pod: Pod) -> Tenure:
+    meta = pod.metadata
+    if meta.deletion_timestamp or cluster.placements.is_victim(meta.uid):
+        return Tenure.LEAVING
+    owner = meta.controller
+    if pod.spec.scheduler_name not in cluster.scheduler_names or (owner is not None and owner.kind == "Node"):
+        return Tenure.FOREIGN
+    if pod.spec.node_name:
+        return Tenure.RUNNING
+    return Tenure.BINDING if cluster.placements.is_committed(pod.key) else Tenure.NOMINATED

@@ -1,0 +1,101 @@
+"""The job for which victims are searched: its pending pods, what they demand, and where they could go."""
+
+from collections import Counter
+from collections.abc import Collection, Hashable, Mapping, Sequence
+
+import msgspec
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.topology_domains import required_domains
+from dra_scheduling.jobs.job import LONE_POD, Job, MemberGroup
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.victims.bounds import PodDemand
+
+OVER_LIMIT = frozenset({"OverLimit", "NonPreemptibleOverQuota"})
+COUNTED_CLASSES = 4
+"""Of a gang's classes of pods, so many get a bound of their own."""
+
+
+class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
+    """A job that no node takes. The first of its `demands` is that of all pods together."""
+
+    job: Job
+    pods: Sequence[Pod]
+    classes: tuple[PodClass, ...]
+    demands: tuple[PodDemand, ...]
+    domains: Sequence[Collection[str]] | None
+    """The sets of nodes of which one has to take it; None for a single pod, which has one for every node."""
+    is_over_limit: bool
+    """Whether a queue's limit refused it, so that victims on any node could help."""
+
+    @property
+    def signature(self) -> Hashable:
+        """A value that is equal for jobs whose searches give the same result."""
+        job, pod = self.job, self.pods[0]
+        own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
+        return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, pod.spec.preemption_policy
+
+    @property
+    def count(self) -> int:
+        """How many of its pods have to be placed at least."""
+        return self.demands[0].count
+
+    @property
+    def is_monotone(self) -> bool:
+        """Whether an eviction can only help it, and only where it frees something."""
+        return all(check.rule.is_monotone for one in self.classes for check in one.checks)
+
+
+def next_step(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
+    """Return the pending members that are decided together: all below the minimum, and above it the first."""
+    if len(pods) == 1:
+        return pods
+    job = cluster.jobs.job_of(pods[0])
+    return pods[:1] if job.root.is_satisfied(cluster.jobs.counts(job)) else pods
+
+
+def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preemptor | None:
+    """Return the preemptor of a job's next step; None if too few of the pods are ready to be placed."""
+    pods = next_step(cluster, [one.pod for one in refused])
+    job = cluster.jobs.job_of(pods[0])
+    classes: list[PodClass] = []
+    claims = Counter[object]()
+    for pod in pods:
+        resolved = usable_claims(cluster, pod)
+        if isinstance(resolved, Refusal):
+            continue
+        found = cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+        if not isinstance(found, Refusal):
+            classes.append(found)
+            claims.update(item.claim.key for item in resolved.unallocated)
+    count = max(_lacking(job.root, cluster.jobs.counts(job)), 1) if job.is_gang else 1
+    if len(classes) < count:
+        return None
+    local, shares = Counter(one.local or one for one in classes), claims.total() > len(claims)
+    demands = [PodDemand(tuple(local), count, shares)]
+    for one, members in local.most_common(COUNTED_CLASSES) if len(local) > 1 else ():
+        if (least := count - (len(classes) - members)) > 0:
+            demands.append(PodDemand((one,), least, shares))
+    return Preemptor(
+        job=job,
+        pods=pods,
+        classes=tuple(dict.fromkeys(classes)),
+        demands=tuple(demands),
+        domains=_domains(cluster, job) if job.is_gang else None,
+        is_over_limit=any(one.reason in OVER_LIMIT for one in refused[0].reasons),
+    )
+
+
+def _domains(cluster: Cluster, job: Job) -> list[list[str]]:
+    required = required_domains(cluster, job)
+    return [sorted(cluster.nodes)] if required is None else list(required.values())
+
+
+def _lacking(group: MemberGroup, counts: Mapping[str, int]) -> int:
+    if not group.children:
+        return max(group.minimum - counts.get(group.name, 0), 0)
+    return sum(sorted(_lacking(child, counts) for child in group.children)[: group.minimum])

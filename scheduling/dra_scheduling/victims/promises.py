@@ -1,0 +1,71 @@
+"""Turns the result of a search into promises, and says when promises no longer hold."""
+
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.bindrequests import BindPromise, Victim
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.victims.occupants import Occupant, Tenure
+from dra_scheduling.victims.victim_search import Victims
+
+DEFAULT_GRACE_SECONDS = 30
+LONGEST_GRACE_SECONDS = 365 * 86_400
+MARGIN_SECONDS = 60.0
+
+
+def promised(cluster: Cluster, found: Victims, now: float) -> list[Assignment]:
+    """Return the assignments with their promises. Nominations among the victims must have been withdrawn before.
+
+    A victim is listed by the first member on its node, and by the first of all if there is none.
+    """
+    pods = [one for one in found.pods if one.standing.tenure is not Tenure.NOMINATED]
+    expires = time_of(max([now, *(_end_of(one.pod, now) for one in pods)]) + MARGIN_SECONDS)
+    first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
+    parts: list[list[Occupant]] = [[] for _ in found.assignments]
+    for one in sorted(pods, key=lambda one: one.pod.key):
+        parts[first_on.get(one.node, 0)].append(one)
+    names = tuple(sorted(one.pod.metadata.name for one in found.assignments)) if len(parts) > 1 else ()
+
+    def promise(part: list[Occupant]) -> BindPromise:
+        awaited = [one for one in part if _is_leaving(cluster, one.pod.metadata.uid)]
+        return BindPromise(
+            reason=found.reason,
+            victims=tuple(
+                Victim(*one.pod.key, one.pod.metadata.uid, one in found.violating) for one in part if one not in awaited
+            ),
+            awaited=tuple(one.pod.metadata.uid for one in awaited),
+            victim_claims=tuple(sorted({str(claim.key) for one in part for claim in one.claims})),
+            destinations=found.destinations if part is parts[0] else (),
+            expires=expires,
+        )
+
+    return [replace(one, gang=names, promise=promise(part)) for one, part in zip(found.assignments, parts, strict=True)]
+
+
+def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
+    """Whether the promises of one job have expired, have lost a node or a member, or wait for a pod that stays."""
+    job = cluster.jobs.job_of(promises[0].assignment.pod)
+    counts = cluster.jobs.counts(job)
+    counts.update(cluster.jobs.leaf_of(job, one.assignment.pod) for one in promises)
+    terms = [one.assignment.promise for one in promises if one.assignment.promise]
+    awaited = (uid for one in terms for uid in one.awaited if cluster.placements.takes_room(uid))
+    return (
+        not job.root.is_satisfied(counts)
+        or any(one.assignment.node not in cluster.nodes for one in promises)
+        or any(seconds_of(one.expires) <= now for one in terms)
+        or not all(_is_leaving(cluster, uid) for uid in awaited)
+    )
+
+
+def _is_leaving(cluster: Cluster, uid: str) -> bool:
+    return cluster.placements.is_terminating(uid) or cluster.placements.is_victim(uid)
+
+
+def _end_of(pod: Pod, now: float) -> float:
+    grace = pod.spec.termination_grace_period_seconds
+    end = seconds_of(pod.metadata.deletion_timestamp) or now + (DEFAULT_GRACE_SECONDS if grace is None else grace)
+    return min(end, now + LONGEST_GRACE_SECONDS)

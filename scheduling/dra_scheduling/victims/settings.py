@@ -1,0 +1,40 @@
+"""Whether and how pods are evicted for others."""
+
+from enum import StrEnum
+
+from dra_scheduling.model.base import Value
+
+
+class EvictionMode(StrEnum):
+    """With `REPORT`, a pod's condition says who would have to go, and nobody is evicted."""
+
+    ON = "on"
+    REPORT = "report"
+    OFF = "off"
+
+
+class Prefer(StrEnum):
+    """What is tried first for a job that no node takes: a new node, or victims."""
+
+    PROVISION = "provision"
+    EVICT = "evict"
+
+
+class BudgetPolicy(StrEnum):
+    """With `BEST_EFFORT`, a PodDisruptionBudget is violated if there is no other way, as in kube-scheduler."""
+
+    RESPECT = "respect"
+    BEST_EFFORT = "best-effort"
+
+
+class EvictionSettings(Value, frozen=True, kw_only=True):
+    """The settings of preemption, reclaim and consolidation. `steps` is the budget of one search."""
+
+    mode: EvictionMode = EvictionMode.ON
+    prefer: Prefer = Prefer.PROVISION
+    budgets: BudgetPolicy = BudgetPolicy.RESPECT
+    consolidation: bool = True
+    steps: int = 100_000
+
+
+DEFAULT_EVICTION = EvictionSettings()

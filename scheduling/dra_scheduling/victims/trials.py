@@ -1,0 +1,120 @@
+"""Asks the rules whether a job fits with some pods gone, and counts what that costs."""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.statement import EvictedAs, Statement
+from dra_scheduling.fit.evaluate import NodePlacement, find_placement
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment, OutOfBudget
+from dra_scheduling.victims.occupants import Occupant
+
+# In steps of the device search, by the time that they take.
+EVICTION_STEPS = 40
+PLACEMENT_STEPS = 100
+NO_FIT = Refusal(reason="TooFewVictims", message="its pods do not fit together", wake=ClusterEvent.ROOM)
+
+
+class Trials:
+    """The trials of one search, in one open statement."""
+
+    def __init__(self, cluster: Cluster, statement: Statement, pods: Sequence[Pod], budget: SearchBudget) -> None:
+        self._cluster, self._statement, self._pods, self._budget = cluster, statement, pods, budget
+        self._gone: dict[Occupant, None] = {}
+        self.steps, self.limit = 0, budget.steps
+        self.placements = 0
+        self.is_undecided = False
+        """Whether a placement ended without an answer, so that a failure proves nothing."""
+
+    @property
+    def is_spent(self) -> bool:
+        """Whether the budget is used up."""
+        return self._budget.after(self.steps).is_spent
+
+    @contextmanager
+    def undone(self) -> Iterator[None]:
+        """Roll back what the block does."""
+        start, gone = self._statement.checkpoint(), self._gone
+        yield
+        self._statement.rollback(start)
+        self._gone = gone
+
+    def evict_only(self, victims: Iterable[Occupant]) -> None:
+        """Let exactly these pods be gone."""
+        before, self._gone = self._gone, dict.fromkeys(victims)
+        for one in before:
+            if one not in self._gone:
+                self._statement.restore(one.pod)
+                self.steps += EVICTION_STEPS
+        for one in self._gone:
+            if one not in before:
+                self._statement.evict(one.pod, EvictedAs.GONE)
+                self.steps += EVICTION_STEPS
+
+    def place(self, nodes: Collection[str]) -> tuple[Assignment, ...]:
+        """Return the job's placement on these nodes, empty if there is none. Nothing stays assumed."""
+        self.placements += 1
+        with self.undone():
+            return self._place(self._pods, nodes)
+
+    def still_fit(self, assignments: Iterable[Assignment]) -> bool:
+        """Whether these pods fit on their nodes, with any devices."""
+        with self.undone():
+            for one in assignments:
+                hints = NodeHints(nominated=(one.node,), within=(one.node,))
+                outcome, steps = decide_pod(self._cluster, one.pod, self._budget, hints)
+                self.steps += steps + PLACEMENT_STEPS
+                if not isinstance(outcome, Assignment):
+                    return False
+                self._statement.assume(outcome)
+            return True
+
+    def move(self, placed: Iterable[Assignment], victims: Iterable[Occupant], nodes: Collection[str]) -> dict[str, str]:
+        """Return, by a victim's UID, the node that takes its replacement once the job is placed, if one does."""
+        jobs: dict[JobKey, list[Pod]] = {}
+        for one in sorted(victims, key=lambda one: -len(one.devices)):
+            jobs.setdefault(one.job.key, []).append(one.pod)
+        found: dict[str, str] = {}
+        with self.undone():
+            for assignment in placed:
+                self._statement.assume(assignment)
+            for pods in jobs.values():
+                uids = {pod.key: pod.metadata.uid for pod in pods}
+                pending = [self._statement.recreate(pod) for pod in pods]
+                while pending and (assignments := self._place(pending, nodes)):
+                    found |= {uids[one.pod.key]: one.node for one in assignments}
+                    pending = [pod for pod in pending if uids[pod.key] not in found]
+        return found
+
+    def refusal(self, nodes: Collection[str]) -> Refusal:
+        """Return why the job has no placement on these nodes."""
+        cluster, pod = self._cluster, self._pods[0]
+        resolved = usable_claims(cluster, pod)
+        pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+        if isinstance(pod_class, Refusal):
+            return pod_class
+        if len(nodes) > 1 or self.is_undecided:
+            return NO_FIT
+        devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+        found = find_placement(pod_class, cluster.nodes[next(iter(nodes))], devices)
+        if isinstance(found, NodePlacement):
+            return NO_FIT
+        return found if isinstance(found, Refusal) else found.refusal
+
+    def _place(self, pods: Sequence[Pod], nodes: Collection[str]) -> tuple[Assignment, ...]:
+        # One hard placement must leave steps for trying more victims, which may make it easy.
+        budget = replace(self._budget, steps=self.limit // 4)
+        found = place_job(self._cluster, self._statement, pods, budget, nodes)
+        self.steps += max(found.steps, PLACEMENT_STEPS * (len(found.assignments) or len(pods)))
+        self.is_undecided |= any(isinstance(one, OutOfBudget) for one in found.refusals)
+        return found.assignments

@@ -1,0 +1,124 @@
+"""Units, the pods that are evicted together, and what a set of them costs."""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey, MemberGroup
+from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
+
+
+class Tier(NamedTuple):
+    """Any number of victims of a lower tier are preferred to one of a higher tier."""
+
+    tenure: Tenure
+    queue_rank: int = 0
+    priority: int = 0
+
+
+FREE = Tier(Tenure.LEAVING)
+
+
+class Cost(NamedTuple):
+    """Orders sets of victims, as kube-scheduler orders nodes.
+
+    `jobs` counts those that lose more than their surplus. `age` is the earliest start time, negated.
+    """
+
+    violations: int = 0
+    tier: Tier = FREE
+    pods: int = 0
+    jobs: int = 0
+    priorities: int = 0
+    age: float = 0.0
+
+
+class Unit(msgspec.Struct, frozen=True, eq=False):
+    """Pods of one job that go together. The unit of a whole gang includes the pods of its surplus units."""
+
+    occupants: tuple[Occupant, ...]
+    tier: Tier
+    is_surplus: bool = False
+
+    @property
+    def job(self) -> Job:
+        """The job of its pods."""
+        return self.occupants[0].job
+
+    @property
+    def order(self) -> tuple[object, ...]:
+        """A total order, the first victim first: by tier, surplus, size, lone pods, the youngest, and name."""
+        first = self.occupants[0]
+        return self.tier, not self.is_surplus, len(self.occupants), first.is_grouped, -first.started, first.pod.key
+
+
+def occupants_of(units: Iterable[Unit]) -> list[Occupant]:
+    """Return the pods of the units, each once."""
+    return list({one: None for unit in units for one in unit.occupants})
+
+
+def cost_of(units: Iterable[Unit], violations: int = 0) -> Cost:
+    """Return the cost of evicting the units; pods that leave anyway cost nothing."""
+    paid = [unit for unit in units if unit.tier != FREE]
+    pods = occupants_of(paid)
+    if not pods:
+        return Cost()
+    return Cost(
+        violations,
+        max(unit.tier for unit in paid),
+        len(pods),
+        sum(not unit.is_surplus for unit in paid),
+        sum(one.standing.priority for one in pods),
+        -min(one.started for one in pods),
+    )
+
+
+def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) -> list[Unit]:
+    """Return the units that the candidates belong to, the first victim first."""
+    units: list[Unit] = []
+    groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
+    for one, tier in candidates:
+        is_single = one.job.disruption is DisruptionMode.SINGLE and tier.tenure is Tenure.RUNNING
+        if tier == FREE or not one.is_grouped or is_single:
+            units.append(Unit((one,), tier))
+        else:
+            groups.setdefault((one.job.key, tier), []).append(one)
+    for (_, tier), members in groups.items():
+        units += _units_of_group(occupants, members, tier)
+    return sorted(units, key=lambda unit: unit.order)
+
+
+def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:
+    """Yield the youngest candidates as surplus for as long as the minimum holds, and the whole job for the others."""
+    jobs, job = occupants.cluster.jobs, candidates[0].job
+    is_nominated = tier.tenure is Tenure.NOMINATED
+    everyone = sorted(occupants.of(jobs.members(job)), key=lambda one: one.started)
+    members = [
+        one for one in everyone if not one.is_leaving and (one.standing.tenure is Tenure.NOMINATED) == is_nominated
+    ]
+    if is_nominated or job.disruption is DisruptionMode.ALL:
+        yield Unit(tuple(members), tier)
+        return
+    leaves = {one: jobs.leaf_of(job, one.pod) for one in members}
+    counts, gone = Counter(leaves.values()), set[Occupant]()
+    for one in sorted(candidates, key=lambda one: (one.started, one.pod.key), reverse=True):
+        if one in gone:
+            continue
+        broken = _broken_by(job.root, counts, leaves[one])
+        if broken is job.root or not job.root.is_satisfied(counts):
+            continue
+        names = set() if broken is None else {leaf.name for leaf in broken.leaves()}
+        together = [other for other in members if leaves[other] in names] if names else [one]
+        counts.subtract(leaves[other] for other in together if other not in gone)
+        gone.update(together)
+        yield Unit(tuple(together), tier, is_surplus=True)
+    if not gone.issuperset(candidates):
+        yield Unit(tuple(members), tier)
+
+
+def _broken_by(root: MemberGroup, counts: Counter[str], leaf: str) -> MemberGroup | None:
+    """Return the highest group that falls below its minimum if the leaf loses a pod."""
+    fewer = {**counts, leaf: counts[leaf] - 1}
+    return next((group for group in root.walk() if group.is_satisfied(counts) and not group.is_satisfied(fewer)), None)

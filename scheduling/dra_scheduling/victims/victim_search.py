@@ -1,0 +1,208 @@
+"""The search for victims over all domains, under one kind of rights. It leaves the cluster as it was."""
+
+from collections.abc import Mapping, Sequence
+from itertools import islice
+from math import inf
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, in_short
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.bounds import NOT_HELPFUL
+from dra_scheduling.victims.budgets import Budgets
+from dra_scheduling.victims.domain_search import FEW_UNITS, DomainSearch, Solution
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import Consolidate, Rights
+from dra_scheduling.victims.settings import BudgetPolicy
+from dra_scheduling.victims.trials import Trials
+from dra_scheduling.victims.units import FREE, Cost, Unit, cost_of, occupants_of
+from dra_scheduling.victims.victim_candidates import Candidates, Domain
+
+COMPARED_DOMAINS = 8
+"""The search ends after so many domains with a solution, even if the bounds leave room for a better one."""
+UNIT_STEPS = 10
+SHOWN = 4
+NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
+NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not all go", wake=ClusterEvent.ROOM)
+
+
+class Victims(msgspec.Struct, frozen=True, kw_only=True):
+    """With these `pods` gone, the job has these `assignments`. Moved pods fit on the `destinations`."""
+
+    reason: str
+    pods: Sequence[Occupant]
+    assignments: tuple[Assignment, ...]
+    cost: Cost
+    violating: frozenset[Occupant]
+    destinations: tuple[str, ...] = ()
+
+
+class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
+    """Why none were found. If the budget ended, the next search skips the first `searched` domains."""
+
+    message: str
+    retry_at: float = inf
+    searched: int = 0
+
+
+class VictimSearch:
+    """One search, the most promising domain first."""
+
+    def __init__(
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        rights: Rights,
+        trials: Trials,
+        policy: BudgetPolicy,
+        now: float,
+    ) -> None:
+        self._preemptor, self._rights, self._trials = preemptor, rights, trials
+        self._candidates = Candidates(occupants, preemptor, rights, now)
+        self._budgets = Budgets(occupants)
+        self._is_moving = isinstance(rights, Consolidate)
+        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
+        self._is_proof = preemptor.is_monotone
+        promises = occupants.cluster.placements.promised() if self._is_moving else ()
+        # The room that moved pods are about to take is in no account, so a second move stays clear of it.
+        taken = {node for one in promises if one.assignment.promise for node in one.assignment.promise.destinations}
+        self._open_nodes = occupants.on.keys() - taken if taken else occupants.on.keys()
+
+    def run(self, skip: int = 0) -> Victims | NoVictims:
+        """Return the cheapest victims that were found, leaving out the first `skip` domains."""
+        found: list[Victims] = []
+        domains = islice(self._candidates.domains(), skip, None)
+        self._is_proof &= not skip
+        for number, (least, nodes) in enumerate(domains, skip):
+            is_enough = sum(not one.violating for one in found) >= COMPARED_DOMAINS or self._trials.is_spent
+            if found and (is_enough or min(one.cost for one in found) <= least):
+                break
+            if is_enough:
+                return self._failure(searched=number)
+            result = self._in_domain([node for node in nodes if node in self._open_nodes], least)
+            if isinstance(result, Victims):
+                found.append(result)
+            else:
+                self._candidates.refused.append((nodes, result))
+        return min(found, key=lambda one: one.cost) if found else self._failure()
+
+    def _in_domain(self, nodes: Sequence[str], least: Cost) -> Victims | Refusal:
+        bounds = self._candidates.bounds(nodes)
+        search = DomainSearch(self._trials, frozenset(nodes), bounds)
+        units = self._by_budgets(self._candidates.units(bounds[0].nodes))
+        self._trials.steps += UNIT_STEPS * len(units)
+        if bound := search.unmet_bound(units):
+            return bound.shortage()
+        if not units:
+            return NO_VICTIMS
+        found = self._irreducible(search, units, nodes)
+        if isinstance(found, Victims):
+            is_settled = found.cost[:3] <= least[:3]
+        else:
+            is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
+        if is_settled or (len(nodes) > 1 and len(units) > FEW_UNITS):
+            return found
+        return self._cheaper(search, units, found.cost if isinstance(found, Victims) else None) or found
+
+    def _by_budgets(self, units: list[Unit]) -> list[Unit]:
+        """Return the units without those that a budget forbids; if it may be violated, with these last."""
+        if self._may_violate:
+            violating = self._budgets.violations(occupants_of(units))
+            return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
+        forbidden = {unit: why for unit in units for why in self._budgets.violations(unit.occupants).values()}
+        for unit, why in forbidden.items():
+            self._candidates.protect(unit, why)
+        return [unit for unit in units if unit not in forbidden]
+
+    def _irreducible(self, search: DomainSearch, units: list[Unit], nodes: Domain) -> Victims | Refusal:
+        """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
+        left = units
+        while left is units or not self._trials.is_spent:
+            with self._trials.undone():
+                solution = search.grow(left)
+                if solution is None:
+                    return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
+                solution = self._shrunk(search, solution)
+            found = self._accepted(solution)
+            if isinstance(found, Victims):
+                return found
+            self._is_proof = False
+            for unit, why in found.items():
+                self._candidates.protect(unit, why)
+            left = [unit for unit in left if unit not in found]
+            if len(left) > FEW_UNITS and not self._is_moving:
+                # Drop at once what an exhausted queue or budget would refuse in the next rounds.
+                refused = self._offenders(
+                    [*dict.fromkeys((*(one for one in solution.units if one not in found), *left))]
+                )
+                causes = set(found.values())
+                left = [unit for unit in left if refused.get(unit) not in causes]
+            self._trials.steps += UNIT_STEPS * len(left)
+        return NOT_TOGETHER
+
+    def _shrunk(self, search: DomainSearch, solution: Solution) -> Solution:
+        smaller = search.shrink(solution)
+        # With affinity or spread, a pod that was put back can make another victim needless.
+        is_final = self._preemptor.is_monotone or len(smaller.units) == len(solution.units)
+        return smaller if is_final else self._shrunk(search, smaller)
+
+    def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
+        def cost(some: Sequence[Unit]) -> Cost | None:
+            found = cost_of(some, len(self._budgets.violations(occupants_of(some))))
+            return found if (known is None or found[:3] < known[:3]) and not self._offenders(some) else None
+
+        most = FEW_UNITS if known is None or known.violations else known.pods - 1
+        for some in search.subsets(units, cost, most):
+            with self._trials.undone():
+                placed = () if self._trials.is_spent else search.placement(some)
+                solution = self._shrunk(search, Solution(some, placed)) if placed else None
+            if solution is not None and isinstance(found := self._accepted(solution), Victims):
+                return found
+        return None
+
+    def _offenders(self, units: Sequence[Unit]) -> dict[Unit, str]:
+        paid = [unit for unit in units if unit.tier != FREE]
+        violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
+        found = {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
+        return found | dict(self._rights.unjustified([unit for unit in paid if unit not in found]))
+
+    def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
+        """Return the solution as victims, or the units that may not be among them."""
+        if offenders := self._offenders(solution.units):
+            return offenders
+        pods = occupants_of(solution.units)
+        moves: dict[str, str] = {}
+        if self._is_moving:
+            moved = [one for one in pods if not one.is_leaving]
+            with self._trials.undone():
+                self._trials.evict_only(pods)
+                moves = self._trials.move(solution.assignments, moved, self._open_nodes)
+            if stuck := {one for one in moved if one.pod.metadata.uid not in moves}:
+                return {unit: "without another place" for unit in solution.units if stuck.intersection(unit.occupants)}
+        violating = frozenset(self._budgets.violations(pods))
+        return Victims(
+            reason=self._rights.reason,
+            pods=pods,
+            assignments=solution.assignments,
+            cost=cost_of(solution.units, len(violating)),
+            violating=violating,
+            destinations=tuple(sorted(set(moves.values()))),
+        )
+
+    def _failure(self, searched: int = 0) -> NoVictims:
+        refused, trials = self._candidates.refused, self._trials
+        if self._is_proof and not trials.is_undecided and not trials.is_spent:
+            folded = fold(refusal for _, refusal in refused)
+            texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
+            message = f"no room even with every allowed victim gone: {in_short(texts, SHOWN, '; ')}"
+        else:
+            message = f"no victims found in {trials.limit} steps"
+        helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
+        if helpful:
+            # Domains that counting could not rule out were the closest.
+            nodes, _ = min(helpful, key=lambda one: (-inf if one[1].found is None else -one[1].found, min(one[0])))
+            if staying := self._candidates.staying(nodes):
+                place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
+                message += f"; pods that stay on {place}: {in_short(staying, SHOWN)}"
+        return NoVictims(message=message, retry_at=self._candidates.retry_at, searched=searched)

@@ -1,0 +1,49 @@
+- name: reclaim stops at the other queue's quota
+  nodes: {a: {gpus: 2}}
+  quotas: {p: 1, q: 1}
+  pods: {l1: &p {runs: a, gpus: 1, queue: p}, l2: {<<: *p, started: 1}, h: &q {gpus: 1, queue: q}, i: *q}
+  victims: [l2]
+  says: (Reclaim)
+- name: priority does not cross queues
+  nodes: {a: {gpus: 1}}
+  quotas: {p: 1, q: 0}
+  pods: {l: *p, h: {<<: *q, priority: 9}}
+  says: "reclaim: queue q would hold 1 gpu"
+- name: the consumers of a shared claim are reclaimed together
+  nodes: {a: {gpus: 1}}
+  quotas: {p: 0, q: 1}
+  claims: {c: {has: [a/g0], users: [l1, l2]}}
+  pods: {l1: &user {runs: a, claims: [c], queue: p}, l2: *user, h: *q}
+  victims: [l1, l2]
+- name: a gang takes from two queues what each has above its quota
+  nodes: {a: {gpus: 4}}
+  quotas: {p: 1, r: 1, q: 2}
+  groups: {g: {min: 2, queue: q}}
+  pods: {p1: *p, p2: *p, r1: &r {<<: *p, queue: r}, r2: *r, h: &member {gpus: 1, group: g}, i: *member}
+  victims: [p1, r1]
+  placed: [h, i]
+- name: at its limit a queue preempts its own pod on another node
+  nodes: {a: {gpus: 1}, b: {gpus: 1, labels: {zone: z}}}
+  quotas: {p: {limit: 1}}
+  pods: {l: *p, h: {gpus: 1, queue: p, priority: 9, selector: {zone: z}}}
+  victims: [l]
+  placed: {h: b}
+- name: consolidation moves a pod
+  nodes: &halves {a: {gpus: 2}, b: {gpus: 2}}
+  quotas: {p: 4}
+  pods: &scattered {bare: *p, l: {<<: *p, runs: b, moves: true}, h: {gpus: 2, queue: p}}
+  victims: [l]
+  says: (Consolidate)
+- {name: consolidation switched off, eviction: {consolidation: false}, nodes: *halves, quotas: {p: 4}, pods: *scattered}
+- {name: no consolidation without queues, nodes: *halves, pods: *scattered}
+- name: a pod without another place is not moved
+  nodes: {a: {gpus: 3}, b: {gpus: 3}}
+  quotas: {p: 6}
+  pods: {l1: &two {<<: *p, gpus: 2, moves: true}, l2: {<<: *two, runs: b}, h: {gpus: 2, queue: p}}
+  says: "without another place: 1"
+- name: a gang moves as a whole
+  nodes: *halves
+  quotas: {p: 4}
+  groups: {g: {min: 2, queue: p}}
+  pods: {l1: &moved {runs: a, gpus: 1, group: g, moves: true}, l2: {<<: *moved, runs: b}, h: {gpus: 2, queue: p}}
+  victims: [l1, l2]

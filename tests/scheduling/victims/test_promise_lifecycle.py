@@ -1,0 +1,177 @@
+"""Between the choice of victims and the placement of their preemptor."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.shorthand import Json
+from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
+from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.victims.settings import EvictionSettings, Prefer
+
+LOW, HIGH = {"runs": "a", "gpus": 1}, {"priority": 9, "gpus": 1}
+ONE: Json = {"nodes": {"a": {"gpus": 1}}, "pods": {"l": LOW, "h": HIGH}}
+GANG: Json = {
+    "nodes": {"a": {"gpus": 2}},
+    "groups": {"g": {"min": 2}},
+    "pods": {"k": LOW, "l": LOW, "h": {**HIGH, "group": "g"}, "i": {**HIGH, "group": "g"}},
+}
+
+
+def decided(world: Json) -> VictimWorld:
+    found = VictimWorld(objects_of(world))
+    found.run()
+    return found
+
+
+def add(world: VictimWorld, **more: Json) -> None:
+    world.put(*objects_of(more))
+    world.run()
+
+
+def test_the_pod_is_placed_when_the_claim_lets_go_and_nobody_else_before() -> None:
+    world = decided(ONE)
+    world.remove(Pod, "l")
+    for number in range(8):
+        add(world, pods={"a-rival": HIGH}, nodes={f"empty-{number}": {}})
+    assert not world.placed
+    world.remove(ResourceClaim, "l-gpu")
+    world.run()
+    assert (world.placed, world.victims) == ({"h": "a"}, ["l"])
+
+
+@pytest.mark.parametrize("direction", [1, -1])
+@pytest.mark.parametrize("start", [ONE, GANG], ids=["pod", "gang"])
+def test_after_a_restart_the_promises_hold(start: Json, direction: int) -> None:
+    before = decided(start)
+    world = VictimWorld([*before.objects.values(), *objects_of({"pods": {"a-rival": HIGH}})][::direction])
+    world.run(30)
+    assert (world.requests, world.victims) == (before.requests, [])
+    world.victims = before.victims
+    world.finish_evictions()
+    world.run()
+    assert world.placed.keys() == before.requests.keys()
+
+
+def test_a_restart_between_the_writes_of_a_gang_leads_to_a_whole_promise() -> None:
+    before = decided(GANG)
+    before.remove(BindRequest, "i")
+    world = VictimWorld(list(before.objects.values()))
+    world.run()
+    assert sorted(world.requests) == ["h", "i"]
+
+
+def test_a_victim_that_never_ends_is_given_up_and_named() -> None:
+    world = decided(ONE)
+    add(world, pods={"l": {**LOW, "deleting": True}})
+    world.run(89)
+    assert world.requests
+    world.run(1)
+    assert (world.requests, world.in_vain) == ({}, 1)
+    assert "terminating for too long (default/l)" in world.says["h"]
+
+
+def test_a_promise_ends_with_its_node() -> None:
+    world = decided(ONE)
+    world.remove(Node, "a")
+    world.run()
+    assert (world.requests, world.in_vain) == ({}, 0)
+
+
+@pytest.mark.parametrize("start", [ONE, GANG], ids=["pod", "gang"])
+def test_a_free_place_elsewhere_replaces_the_promise(start: Json) -> None:
+    world = decided(start)
+    add(world, nodes={"b": {"gpus": 2}})
+    assert world.placed["h"] == "b"
+    assert not world.scheduler.cluster.placements.plans.victims
+
+
+def test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backoff_is_over() -> None:
+    world = decided(GANG)
+    world.put(replace(world.requests["h"], status=BindRequestStatus(phase=FAILED, failed_attempts=1)))
+    world.run()
+    assert list(world.requests) == ["h"]
+    assert not world.scheduler.cluster.placements.promised()
+    world.run(2)
+    assert len(world.scheduler.cluster.placements.promised()) == 2
+
+
+def test_a_higher_priority_takes_over_a_nomination_and_its_victim() -> None:
+    world = decided(ONE)
+    add(world, pods={"top": {**HIGH, "priority": 20}})
+    assert (list(world.requests), world.victims) == (["top"], ["l", "l"])
+    assert "nominated" not in world.says["h"]
+
+
+def test_no_placement_overtakes_a_promise_that_is_being_written() -> None:
+    world = VictimWorld(objects_of(ONE))
+    pod = world.scheduler.decide(world.now).promises[0].members[0].pod
+    add(world, nodes={"b": {"gpus": 1}})
+    assert not world.placed
+    world.scheduler.observe(BindRequestWrite(pod.key, "h", WriteResult.REFUSED), world.now)
+    world.run(1)
+    assert world.placed == {"h": "b"}
+
+
+def test_the_late_event_of_a_promise_does_not_undo_the_placement() -> None:
+    world = decided(ONE)
+    world.finish_evictions()
+    (placed,) = world.scheduler.decide(world.now).assignments
+    world.scheduler.observe(ObjectChanged(world.requests["h"]), world.now)
+    assert world.scheduler.cluster.placements.is_committed(placed.pod.key)
+
+
+def test_a_budget_counts_the_victims_of_earlier_promises_and_wakes_the_pod_when_it_allows_more() -> None:
+    low = {**LOW, "budget": "b"}
+    world = decided({**GANG, "budgets": {"b": 1}, "pods": {"k": low, "l": low, "h": HIGH, "i": HIGH}})
+    assert world.victims == ["k"]
+    add(world, budgets={"b": 2})
+    assert world.victims == ["k", "l"]
+
+
+def test_a_pod_that_is_being_bound_is_a_victim_only_afterwards() -> None:
+    world = decided({**ONE, "pods": {"l": {"gpus": 1}}})
+    add(world, pods={"h": HIGH})
+    assert not world.victims
+    add(world, pods={"l": LOW})
+    world.run(2)
+    assert world.victims == ["l"]
+
+
+def test_the_end_of_a_min_runtime_needs_no_event() -> None:
+    quotas = {"default-queue": {"spec": {"preemptMinRuntime": "60s"}}}
+    world = decided({**ONE, "quotas": quotas, "pods": {"l": {**LOW, "started": 30}, "h": HIGH}})
+    assert "within the min-runtime of 60s" in world.says["h"]
+    world.run(30)
+    assert world.victims == ["l"]
+
+
+@pytest.mark.parametrize(
+    ("prefer", "devices", "victims"),
+    [(Prefer.PROVISION, 1, []), (Prefer.PROVISION, 0, ["l"]), (Prefer.EVICT, 1, ["l"])],
+)
+def test_victims_and_a_new_node_are_never_both_used(prefer: Prefer, devices: int, victims: list[str]) -> None:
+    supply = {"pools": {"default": {}}, "types": {"t": {"devices": {"a": devices}} if devices else {}}}
+    settings = SchedulerSettings(plan=PlanSettings(), eviction=EvictionSettings(prefer=prefer))
+    world = VictimWorld(objects_of(ONE | supply), settings)
+    orders = [order for _ in range(3) for one in world.run(15) for order in one.node_claims]
+    assert (world.victims, len(orders)) == (victims, 1 - len(victims))
+
+
+def test_a_search_that_runs_out_of_steps_goes_on_where_it_stopped_also_from_a_snapshot() -> None:
+    names = [f"n{number:02}" for number in range(30)]
+    pods: Json = {f"l-{name}": {"runs": name} for name in names}
+    pods |= {f"x-{name}": {"runs": name, "ports": [80], "priority": 9 * (name != "n29")} for name in names}
+    objects = objects_of({"nodes": {name: {} for name in names}, "pods": {**pods, "h": {"priority": 9, "ports": [80]}}})
+    settings = SchedulerSettings(eviction=EvictionSettings(steps=1000))
+    world = VictimWorld(objects, settings)
+    world.run()
+    assert "no victims found in 3000 steps" in world.says["h"]
+    world.scheduler = Scheduler(settings, objects=objects, state=world.scheduler.state)
+    world.run(1)
+    assert world.victims == ["x-n29"]

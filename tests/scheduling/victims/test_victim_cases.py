@@ -1,0 +1,37 @@
+"""The YAML files beside this one: a world, its `victims`, who is `placed` once they are gone, and what pod h `says`.
+
+`placed` is a list of pods, or their nodes; by default it is h if there are victims. `eviction` holds settings.
+"""
+
+from pathlib import Path
+
+import msgspec
+import pytest
+import yaml
+
+from dra_builders.shorthand import Json
+from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+
+CASES = [case for file in sorted(Path(__file__).parent.glob("*.yaml")) for case in yaml.safe_load(file.read_text())]
+
+
+@pytest.mark.parametrize("direction", [1, -1], ids=["", "reversed"])
+@pytest.mark.parametrize("case", [one for one in CASES if "pods" in one], ids=lambda one: one["name"])
+def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
+    settings = msgspec.convert({"eviction": case.get("eviction", {})}, SchedulerSettings)
+    world = VictimWorld(objects_of(case)[::direction], settings)
+    world.run()
+    assert sorted(world.victims) == case.get("victims", []), world.says
+    assert case.get("says", "") in world.says.get("h", "")
+    listed = [
+        one for request in world.requests.values() if request.spec.promise for one in request.spec.promise.victims
+    ]
+    assert sum(one.violates_budget for one in listed) == case.get("violations", 0)
+
+    world.finish_evictions()
+    world.run()
+    placed = case.get("placed", ["h"] if "victims" in case else [])
+    assert (sorted(world.placed) if isinstance(placed, list) else world.placed) == placed, world.says
+    assert sorted(world.victims) == sorted(case.get("victims", []) + case.get("later", []))
+    assert not world.in_vain
