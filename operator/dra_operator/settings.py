@@ -13,6 +13,7 @@ from msgspec import Meta
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
 from dra_scheduling.basics.scoring import scoring_named
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 from dra_scheduling.topology.default_spread import default_constraints_of
@@ -41,6 +42,8 @@ class Role(StrEnum):
 
 ScoringText = NewType("ScoringText", str)
 """A text that `scoring_named` accepts."""
+GpuText = NewType("GpuText", str)
+"""A text that `gpu_named` accepts."""
 SpreadText = NewType("SpreadText", str)
 """A text that `default_constraints_of` accepts."""
 
@@ -166,6 +169,13 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             "pack or kube, then a comma list of RULE=WEIGHT",
         ),
     ] = ScoringText("pack")
+    gpu: Annotated[
+        GpuText,
+        _meta(
+            "What queues are charged as gpu. With counter= or capacity=, partitions or shares count as fractions.",
+            "a comma list of DeviceClasses, extended resources, counter=NAME and capacity=NAME",
+        ),
+    ] = GpuText(DEFAULT_GPU_TEXT)
     default_spread: Annotated[
         SpreadText,
         _meta(
@@ -326,6 +336,8 @@ def _plain(text: str, kind: Any) -> Any:  # noqa: ANN401  what `msgspec.convert`
     base = get_args(kind)[0]
     if base is ScoringText:
         scoring_named(text)
+    if base is GpuText:
+        gpu_named(text)
     if base is SpreadText:
         default_constraints_of(text)
     if base is Features:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
 from dra_scheduling.basics.scoring import scoring_named
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs, TopologySpreadConstraint
 
 SIMULATE_EXAMPLES = """\
@@ -80,6 +81,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     )
     _add_input(simulate)
     _add_gates(simulate)
+    add_gpu(simulate)
     _add_scheduler_names(simulate)
     _add_topology_args(simulate)
     _add_now(simulate, "that of the dump, or else just after the last object was created")
@@ -114,6 +116,7 @@ def _add_check(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") 
     )
     _add_input(check)
     _add_gates(check)
+    add_gpu(check)
 
 
 def _add_replay(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -135,6 +138,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     explain.add_argument("what", choices=["pod"], help="the kind of object")
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
     _add_gates(explain)
+    add_gpu(explain)
     _add_scoring(explain)
     _add_scheduler_names(explain)
     _add_topology_args(explain)
@@ -204,6 +208,24 @@ def _add_gates(command: argparse.ArgumentParser) -> None:
         default=DEFAULT_FEATURES,
         help="features of DRA to switch on or off, by the names of Kubernetes (default: as the operator's)",
     )
+
+
+def add_gpu(command: argparse.ArgumentParser) -> None:
+    """Add `--gpu`, whose value is a `DeviceResource`."""
+    command.add_argument(
+        "--gpu",
+        metavar="LIST",
+        type=_gpu,
+        default=DEFAULT_GPU_TEXT,
+        help="what queues are charged as gpu, as the operator's DRA_GPU (default: %(default)s)",
+    )
+
+
+def _gpu(text: str) -> object:
+    try:
+        return gpu_named(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from error
 
 
 def _add_scheduler_names(command: argparse.ArgumentParser) -> None:

@@ -37,7 +37,7 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     world = complete(
         load(arguments.paths), arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names
     )
-    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments))
+    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments), gpu=arguments.gpu)
     if world.problems and not world.objects:
         raise UnusableInputError(*world.problems)
     listener = _listener(world, arguments.explain, arguments.namespace)
@@ -71,7 +71,7 @@ def run_simulate(arguments: argparse.Namespace) -> int:
 def run_check(arguments: argparse.Namespace) -> int:
     """Print what is wrong or suspicious in the input. Raises `UnusableInputError` where some of it cannot be read."""
     world = complete(load(arguments.paths), arguments.namespace, kept=Kept.EVERYTHING)
-    findings = check(world, arguments.features)
+    findings = check(msgspec.structs.replace(world, gpu=arguments.gpu), arguments.features)
     plain = [msgspec.to_builtins(finding) for finding in findings]
     # Problems are on standard error anyway, and nobody wants to read them twice.
     blocks = findings_blocks(findings, set(map(Finding.of_problem, world.problems)))

@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
@@ -23,6 +24,7 @@ from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArg
 from dra_scheduling.model.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import BatchJob, Deployment, ReplicaSet, ReplicationController, StatefulSet
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -94,6 +96,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     now: str
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
+    gpu: DeviceResource = DEFAULT_GPU
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""

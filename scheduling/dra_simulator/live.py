@@ -40,6 +40,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
         features=arguments.features,
         profile=profile_named(arguments.profile),
         topology_args=topology_args_of(arguments),
+        gpu=arguments.gpu,
     )
     for value in objects:
         cluster.apply(value)

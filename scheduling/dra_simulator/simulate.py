@@ -113,7 +113,11 @@ def cluster_of(
 
 def _settings(world: World, features: Features, profile: str) -> SchedulerSettings:
     return SchedulerSettings(
-        scheduler_names=world.scheduler_names, features=features, profile=profile, topology_args=world.topology_args
+        scheduler_names=world.scheduler_names,
+        features=features,
+        profile=profile,
+        topology_args=world.topology_args,
+        gpu=world.gpu,
     )
 
 

@@ -22,11 +22,10 @@ from dra_scheduling.model.claims import (
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest
 from dra_scheduling.model.slices import Device
-from dra_scheduling.queues.amounts import GPU, NODE_RESOURCES, DeviceResource, granule
+from dra_scheduling.queues.amounts import NODE_RESOURCES, DeviceResource, granule
 from kube_cel.quantity import NANO_PER_UNIT
 
 ONE_DEVICE = NANO_PER_UNIT
-DEFAULT_GPU = DeviceResource(GPU, ("gpu.amd.com", "gpu.nvidia.com"), resource_names=("amd.com/gpu", "nvidia.com/gpu"))
 CounterLookup = Callable[[PoolKey], Mapping[CounterKey, int]]
 
 

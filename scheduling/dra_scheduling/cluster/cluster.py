@@ -12,8 +12,8 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
-from dra_scheduling.charges.device_measure import DEFAULT_GPU
 from dra_scheduling.charges.entries import ChargeSources
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.limits import QueueLimits
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex

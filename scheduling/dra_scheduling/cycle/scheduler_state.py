@@ -5,8 +5,8 @@ from typing import Any
 from msgspec import field
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
-from dra_scheduling.charges.device_measure import DEFAULT_GPU
 from dra_scheduling.charges.entries import LastCharge
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown

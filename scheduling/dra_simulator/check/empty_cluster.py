@@ -51,7 +51,7 @@ class EmptyCluster:
     __slots__ = ("_fitting", "_options", "cluster")
 
     def __init__(self, world: World, features: Features) -> None:
-        self.cluster = Cluster(features=features)
+        self.cluster = Cluster(features=features, gpu=world.gpu)
         self._options = PlanOptions(now=world.now)
         self._fitting: set[PodClass] = set()
         for value in world.objects:

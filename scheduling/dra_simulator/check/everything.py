@@ -31,6 +31,7 @@ from dra_simulator.check.storage_objects import StorageChecks
 from dra_simulator.check.supply import Supply
 from dra_simulator.check.taintrules import devices_of, rule_remarks
 from dra_simulator.check.topology_terms import TopologyChecks
+from dra_simulator.check.uncharged import uncharged_remarks
 from dra_simulator.complete import World, subject_of
 
 
@@ -103,6 +104,7 @@ class _Checks:
         match value:
             case DeviceClass():
                 yield from class_remarks(value, self._index, self._given.offer)
+                yield from uncharged_remarks(value, self._empty.cluster, frozenset().union(*self._around.offers))
             case ResourceClaim():
                 wanting = value.metadata.name if value.status.allocation is None else ""
                 yield from self._of_claim(wanting, value.spec, "$.spec")

@@ -24,6 +24,7 @@ from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, Schedul
 from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
+from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.loop import SchedulingLoop
@@ -262,6 +263,7 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
             budgets=settings.budgets,
             consolidation=settings.pod_consolidation,
         ),
+        gpu=gpu_named(settings.gpu),
         topology_args=TopologyArgs(
             hard_pod_affinity_weight=settings.hard_pod_affinity_weight,
             ignore_preferred_terms_of_existing_pods=settings.ignore_preferred_terms_of_existing_pods,

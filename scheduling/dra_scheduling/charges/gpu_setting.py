@@ -1,0 +1,31 @@
+"""The setting that defines the device resource `gpu`."""
+
+from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN
+from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.queues.amounts import GPU, DeviceResource
+
+DEFAULT_GPU_TEXT = "gpu.amd.com,gpu.nvidia.com,amd.com/gpu,nvidia.com/gpu"
+
+
+def gpu_named(text: str) -> DeviceResource:
+    """Return the resource for a comma list of classes, extended resources, `counter=NAME` and `capacity=NAME`.
+
+    Raises `ValueError` for any other entry, and for a list that counts nothing.
+    """
+    classes, names, measures = set(), set(), {"capacity": "", "counter": ""}
+    for entry in filter(None, map(str.strip, text.split(","))):
+        key, _, value = entry.partition("=")
+        if value and measures.get(key) == "":
+            measures[key] = value
+        elif is_explicit_name(entry):
+            names.add(entry)
+        elif DNS_SUBDOMAIN.fullmatch(entry):
+            classes.add(entry)
+        else:
+            raise ValueError(f"{entry!r} is not a DeviceClass, an extended resource, or one counter= or capacity=")
+    if not classes and not names:
+        raise ValueError("expected at least one DeviceClass or extended resource")
+    return DeviceResource(GPU, tuple(sorted(classes)), measures["capacity"], measures["counter"], tuple(sorted(names)))
+
+
+DEFAULT_GPU = gpu_named(DEFAULT_GPU_TEXT)
