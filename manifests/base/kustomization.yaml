@@ -6,3 +6,4 @@ resources:
   - scheduler.yaml
   - binder.yaml
   - nodeclaims.yaml
+  - podgroups.yaml

@@ -12,6 +12,7 @@ from dra_scheduling.model.kinds import KIND_OF, REGISTRY
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
+from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import ResourceSlice
@@ -30,6 +31,7 @@ SLICES = BY_KIND[ResourceSlice]
 BIND_REQUESTS = BY_KIND[BindRequest]
 QUEUES = BY_KIND[Queue]
 QUEUE_USAGES = BY_KIND[QueueUsage]
+POD_GROUPS = BY_KIND[PodGroup]
 NODE_POOLS = BY_KIND[NodePool]
 NODE_CLAIMS = BY_KIND[NodeClaim]
 INSTANCE_TYPES = BY_KIND[InstanceType]

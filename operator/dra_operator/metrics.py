@@ -45,6 +45,7 @@ CYCLE_SECONDS = _histogram(
 OUTCOMES = _counter("outcomes", "Decisions about pods, by kind of outcome.", "outcome")
 QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue, by state.", "state")
 PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their last refusal.", "reason")
+WAITING_GANGS = _gauge("waiting_gangs", "Gangs below their minimum that have pending pods, by reason.", "reason")
 IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest or Binding is not written yet.")
 DEVICES = _gauge(
     "devices",

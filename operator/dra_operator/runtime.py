@@ -26,6 +26,7 @@ from dra_operator.roles.binder.role import BinderRole, EventReport
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.kwok.role import KwokRole
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
+from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.roles.scheduler.role import SchedulerRole
 from dra_operator.settings import NodeClaimsMode, Role, Settings
 from dra_operator.watch.audit import Audit
@@ -223,6 +224,7 @@ class Runtime:
                 gate=self._gate,
                 progress=self._progress,
                 failed=self.fail,
+                served=self._optional,
             )
         if role is Role.BINDER:
             report = EventReport(recorder)
@@ -236,6 +238,8 @@ class Runtime:
             )
         if role is Role.NODECLAIMS and self.settings.nodeclaims is not NodeClaimsMode.OFF:
             return NodeClaimsRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
+        if role is Role.PODGROUPS and self.settings.grouping and PodGroup in self.watches:
+            return PodGroupsRole(self.settings, api=api, cache=self.cache, tell=recorder.tell, leadership=leadership)
         if role is Role.KWOK:
             return KwokRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
         return None

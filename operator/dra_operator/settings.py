@@ -4,19 +4,19 @@ import os
 import socket
 import uuid
 from collections.abc import Mapping
-from enum import Enum, StrEnum
+from enum import StrEnum
 from pathlib import Path
-from typing import Annotated, Any, NewType, get_args, get_origin
+from typing import Annotated, Any, get_args
 
 import msgspec
 from msgspec import Meta
 
-from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
-from dra_scheduling.basics.scoring import scoring_named
-from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
+from dra_operator.setting_texts import GpuText, ScoringText, SpreadText, expected_text, parse_text
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
-from dra_scheduling.topology.default_spread import default_constraints_of
+from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
 
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
@@ -37,15 +37,8 @@ class Role(StrEnum):
     SCHEDULER = "scheduler"
     BINDER = "binder"
     NODECLAIMS = "nodeclaims"
+    PODGROUPS = "podgroups"
     KWOK = "kwok"
-
-
-ScoringText = NewType("ScoringText", str)
-"""A text that `scoring_named` accepts."""
-GpuText = NewType("GpuText", str)
-"""A text that `gpu_named` accepts."""
-SpreadText = NewType("SpreadText", str)
-"""A text that `default_constraints_of` accepts."""
 
 
 class NodeClaimsMode(StrEnum):
@@ -98,8 +91,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 
     roles: Annotated[
         frozenset[Role],
-        _meta("Roles of this process, a comma list of scheduler, binder, nodeclaims, kwok.", min_length=1),
-    ] = frozenset({Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS})
+        _meta("Roles of this process, a comma list of scheduler, binder, nodeclaims, podgroups, kwok.", min_length=1),
+    ] = frozenset({Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS})
     scheduler_name: Annotated[
         frozenset[str],
         _meta(
@@ -161,6 +154,12 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     pod_consolidation: Annotated[
         bool, _meta("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
     ] = True
+    grouping: Annotated[
+        bool, _meta("Make gangs of the pods of JobSets and other owners. They wait for the role podgroups.")
+    ] = True
+    staleness_seconds: Annotated[
+        float, _seconds("Evict a gang that runs below its minimum for this many seconds. -1: never.", -1, 86_400)
+    ] = DEFAULT_GRACE
     scoring: Annotated[
         ScoringText,
         _meta(
@@ -309,7 +308,7 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True):
         text = given[name].strip()
         shown = f"{name} {text}" if name == self.flag else f"{name}={text}"
         try:
-            return msgspec.convert(_plain(text, self.kind), self.kind, strict=False, dec_hook=_path)
+            return parse_text(text, self.kind)
         except msgspec.ValidationError as error:
             raise SettingsError(f"{shown}: expected {self.expected}") from error
         except ValueError as error:
@@ -326,29 +325,6 @@ def _refuse_renamed(given: Mapping[str, str], renamed: Mapping[str, str]) -> Non
         for name, instead in ((old, new), (flag_of(old), new and flag_of(new))):
             if name in given:
                 raise SettingsError(f"{name} is gone: {f'set {instead} instead' if instead else 'leave it out'}")
-
-
-def _plain(text: str, kind: Any) -> Any:  # noqa: ANN401  what `msgspec.convert` takes and what it makes
-    """Return the text as `msgspec` takes it: lists are comma lists, and words may be written in capitals.
-
-    Raises `ValueError` where the library has an opinion of its own.
-    """
-    base = get_args(kind)[0]
-    if base is ScoringText:
-        scoring_named(text)
-    if base is GpuText:
-        gpu_named(text)
-    if base is SpreadText:
-        default_constraints_of(text)
-    if base is Features:
-        return features_named(text)
-    if get_origin(base) is frozenset:
-        return [entry.strip() for entry in text.split(",") if entry.strip()]
-    return text.lower() if isinstance(base, type) and issubclass(base, Enum) else text
-
-
-def _path(_: type, text: Any) -> Any:  # noqa: ANN401  the signature of msgspec
-    return Path(text)
 
 
 def _resolved(settings: Settings) -> Settings:
@@ -369,16 +345,8 @@ def _setting(field: msgspec.structs.FieldInfo) -> Setting:
         kind=field.type,
         default=_shown(field.default),
         help=meta.description,
-        expected=meta.extra["expected"] or _expected(base),
+        expected=meta.extra["expected"] or expected_text(base),
     )
-
-
-def _expected(base: Any) -> str:  # noqa: ANN401  a type
-    if get_origin(base) is frozenset:
-        return f"a comma list of {', '.join(get_args(base)[0])}"
-    if base is bool:
-        return "true or false"
-    return f"one of {', '.join(base)}" if isinstance(base, type) and issubclass(base, Enum) else "a text"
 
 
 def _shown(value: Any) -> str:  # noqa: ANN401  a default of any field

@@ -20,6 +20,7 @@ COMMANDS = {
     "devices": "dra_simulator.live:run_devices",
     "claims": "dra_simulator.live:run_claims",
     "nodeclaims": "dra_simulator.nodeclaims:run_nodeclaims",
+    "gangs": "dra_simulator.gangs:run_gangs",
     "queues": "dra_simulator.queues:run_queues",
     "dump": "dra_simulator.live:run_dump",
 }

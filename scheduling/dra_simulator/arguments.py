@@ -145,7 +145,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
     claims = commands.add_parser("claims", help="list the cluster's claims and what they have", epilog=LIVE_EPILOG)
     dump = commands.add_parser("dump", help="print everything a cycle sees, for dra simulate", epilog=LIVE_EPILOG)
-    queues = _add_queues(commands)
+    queues, gangs = _add_queues(commands), _add_gangs(commands)
     nodeclaims = commands.add_parser(
         "nodeclaims", help="list NodeClaims with what each waits for, or tell all about one", epilog=LIVE_EPILOG
     )
@@ -159,7 +159,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
         _add_output(command)
         command.add_argument("-n", "--namespace", help="the namespace to look at")
     dump.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
-    for command in (explain, devices, claims, dump, queues, nodeclaims):
+    for command in (explain, devices, claims, dump, queues, gangs, nodeclaims):
         command.add_argument("--context", help="the context of the kubeconfig (default: the current one)")
 
 
@@ -175,6 +175,18 @@ def _add_queues(commands: "argparse._SubParsersAction[argparse.ArgumentParser]")
     _add_scheduler_names(queues)
     _add_output(queues)
     return queues
+
+
+def _add_gangs(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> argparse.ArgumentParser:
+    gangs = commands.add_parser("gangs", help="list PodGroups: minimum, members, and why they wait", epilog=LIVE_EPILOG)
+    gangs.add_argument("name", metavar="NAME", nargs="?", help="show subgroups and nodes of this group or owner")
+    _add_files(gangs)
+    gangs.add_argument("-n", "--namespace", help="list only the groups of this namespace")
+    gangs.set_defaults(now=None)
+    _add_gates(gangs)
+    _add_scheduler_names(gangs)
+    _add_output(gangs)
+    return gangs
 
 
 def _add_files(command: argparse.ArgumentParser) -> None:

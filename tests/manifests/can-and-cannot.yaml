@@ -136,3 +136,17 @@ dra-nodeclaims:
     - [update, policy, poddisruptionbudgets]
     - [get, "", secrets]
     - [create, coordination.k8s.io, leases]
+dra-podgroups:
+  can:
+    - [watch, "", pods]
+    - [watch, jobset.x-k8s.io, jobsets]
+    - [create, scheduling.run.ai, podgroups]
+    - [patch, scheduling.run.ai, podgroups]
+  cannot:
+    - [patch, "", pods]
+    - [patch, batch, jobs]
+    - [delete, scheduling.run.ai, podgroups]
+    - [create, scheduling.run.ai, bindrequests]
+    - [create, "", pods/eviction]
+    - [watch, "", nodes]
+    - [get, "", secrets]

@@ -113,12 +113,12 @@ def test_each_role_has_one_deployment() -> None:
         if entry["name"] == "DRA_ROLES"
     ]
 
-    assert sorted(roles) == ["binder", "kwok", "nodeclaims", "scheduler"]
+    assert sorted(roles) == ["binder", "kwok", "nodeclaims", "podgroups", "scheduler"]
 
 
 @pytest.mark.skipif(shutil.which("kubectl") is None, reason="kubectl is not here")
 @pytest.mark.parametrize(
-    ("folder", "deployments"), [(BASE, 3), (DEVELOPMENT, 1), (KWOK, 4)], ids=["base", "development", "kwok"]
+    ("folder", "deployments"), [(BASE, 4), (DEVELOPMENT, 1), (KWOK, 5)], ids=["base", "development", "kwok"]
 )
 def test_kubectl_renders(folder: Path, deployments: int) -> None:
     rendered = subprocess.run(["kubectl", "kustomize", folder], capture_output=True, text=True, check=True)

@@ -8,6 +8,7 @@ from dra_kube.resources import Resource
 from dra_operator.api.permissions import Permission, needed
 from dra_operator.api_resources import OPTIONAL, WATCHED
 from dra_operator.settings import Role, Settings
+from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
 
 ROOT = Path(__file__).parents[2]
@@ -47,7 +48,7 @@ def test_a_binding_joins_a_role_and_accounts_that_are_there(binding: Json) -> No
     assert {subject["namespace"] for subject in binding["subjects"]} == {"dra-scheduler-system"}
 
 
-@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS])
+@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS])
 def test_a_role_may_do_what_it_asks_for_at_its_start(role: Role) -> None:
     environment = {"DRA_ROLES": role.value, "DRA_LEADER_ELECT": "true", "DRA_NAMESPACE": "dra-scheduler-system"}
     wanted = needed(Settings.from_environment(environment), (*WATCHED, *OPTIONAL))
@@ -57,7 +58,7 @@ def test_a_role_may_do_what_it_asks_for_at_its_start(role: Role) -> None:
 
 
 def test_one_process_may_play_all_roles_in_development() -> None:
-    roles = "scheduler,binder,nodeclaims"
+    roles = "scheduler,binder,nodeclaims,podgroups"
     environment = {"DRA_ROLES": roles, "DRA_LEADER_ELECT": "true", "DRA_NAMESPACE": "dra-scheduler-system"}
     wanted = needed(Settings.from_environment(environment), (*WATCHED, *OPTIONAL))
 
@@ -85,7 +86,7 @@ def is_granted(wanted: Permission, account: str, documents: list[Json]) -> bool:
     )
 
 
-@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS])
+@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS])
 def test_a_role_may_watch_what_it_keeps_in_memory_and_nothing_else(role: Role) -> None:
     allowed = {
         (group, plural)
@@ -97,10 +98,11 @@ def test_a_role_may_watch_what_it_keeps_in_memory_and_nothing_else(role: Role) -
         for plural in rule["resources"]
     }
 
-    assert allowed == {(kind.group, kind.plural) for kind in REGISTRY if role.value in kind.roles}
+    owners = {(kind.group, kind.plural) for kind in WATCHED_OWNERS if role is Role.PODGROUPS}
+    assert allowed == owners | {(kind.group, kind.plural) for kind in REGISTRY if role.value in kind.roles}
 
 
-@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS])
+@pytest.mark.parametrize("role", [Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS])
 def test_each_role_may_hold_its_own_lease_only(role: Role) -> None:
     rules = rule_for(f"dra-{role}", "coordination.k8s.io", "leases")
 

@@ -10,7 +10,7 @@ from dra_operator.settings import RENAMED, SETTINGS, LogFormat, Role, Setting, S
 def test_nothing_has_to_be_set() -> None:
     settings = Settings.from_environment({})
 
-    assert settings.roles == {Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS}
+    assert settings.roles == {Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS}
     assert settings.scheduler_name == {"dra-scheduler"}
     assert settings.http_address == "127.0.0.1:8080"
     assert not settings.leader_elect
@@ -55,7 +55,7 @@ def test_an_empty_variable_is_one_that_is_not_set() -> None:
             "DRAFractionalCapacityRange=false",
             "feature gate DRAFractionalCapacityRange is always on",
         ),
-        ("DRA_ROLES", "scheduler,janitor", "expected a comma list of scheduler, binder, nodeclaims, kwok"),
+        ("DRA_ROLES", "scheduler,janitor", "expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok"),
         ("DRA_LEADER_ELECT", "yes", "expected true or false"),
         ("DRA_HTTP_ADDRESS", "8080", "expected host:port"),
         ("DRA_HTTP_ADDRESS", ":99999", "expected host:port"),
@@ -147,7 +147,9 @@ def test_a_flag_that_cannot_be_used_ends_the_program_with_one_line_and_code_2() 
     refused = run("--roles", "janitor")
 
     assert refused.returncode == 2
-    assert refused.stderr == "--roles janitor: expected a comma list of scheduler, binder, nodeclaims, kwok\n"
+    assert (
+        refused.stderr == "--roles janitor: expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok\n"
+    )
 
 
 def test_help_does_not_wait_for_kopf() -> None:

@@ -5,4 +5,5 @@ resources:
   - scheduler.yaml
   - binder.yaml
   - nodeclaims.yaml
+  - podgroups.yaml
   - viewing.yaml

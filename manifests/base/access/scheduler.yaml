@@ -86,6 +86,17 @@ rules:
   - apiGroups: [dra-scheduler.dev]
     resources: [queueusages/status]
     verbs: [update]
+  # Why a group waits.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups/status]
+    verbs: [update]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups/status]
+    verbs: [patch]
+  # Stale gangs. Not needed unless DRA_EVICTION=on.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
   # The condition PodScheduled.
   - apiGroups: [""]
     resources: [pods/status]

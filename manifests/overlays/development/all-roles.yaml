@@ -11,7 +11,7 @@ spec:
         - name: operator
           env:
             - name: DRA_ROLES
-              value: scheduler,binder,nodeclaims
+              value: scheduler,binder,nodeclaims,podgroups
             - name: DRA_LOG_LEVEL
               value: debug
           resources:

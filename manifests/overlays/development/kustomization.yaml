@@ -45,3 +45,17 @@ patches:
       metadata:
         name: dra-nodeclaims
         namespace: dra-scheduler-system
+  - patch: |
+      $patch: delete
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata:
+        name: dra-podgroups
+        namespace: dra-scheduler-system
+  - patch: |
+      $patch: delete
+      apiVersion: policy/v1
+      kind: PodDisruptionBudget
+      metadata:
+        name: dra-podgroups
+        namespace: dra-scheduler-system

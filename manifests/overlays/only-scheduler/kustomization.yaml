@@ -8,3 +8,4 @@ patches:
   - path: namespace.yaml
   - path: scheduler-names.yaml
   - path: binder-names.yaml
+  - path: podgroups-names.yaml

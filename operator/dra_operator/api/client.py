@@ -1,7 +1,7 @@
 """Requests to the API server over one session, with every other end than success as a `dra_kube.errors.ApiError`."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
 from http import HTTPStatus
 
 import aiohttp
@@ -17,6 +17,7 @@ from dra_operator.metrics import API_REQUESTS
 CONNECTIONS = 64
 REQUEST_SECONDS = 10.0
 CONNECT_SECONDS = 3.0
+WATCH_SECONDS = 120
 READS = RetryPolicy(attempts=2, backoff=Backoff(0.0, 0.0), repeated=(UnclearError,))
 """A kept connection may have died unnoticed."""
 
@@ -51,6 +52,24 @@ class HttpApi:
             return await self._send(method, path, body, content_type=content_type, accept=accept)
 
         return await retry(send, READS, asyncio.sleep) if method == "GET" else await send()
+
+    async def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
+        """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
+        action = f"watch {Target.of(path).resource}"
+        query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={WATCH_SECONDS}&resourceVersion={version}"
+        timeout = aiohttp.ClientTimeout(total=WATCH_SECONDS + REQUEST_SECONDS, sock_connect=CONNECT_SECONDS)
+        url, rest = self._access.server + path + query, b""
+        try:
+            async with self._session.get(url, headers={"Accept": accept}, timeout=timeout) as response:
+                if response.status >= HTTPStatus.BAD_REQUEST:
+                    raise error_of(action, response.status, _decoded(await response.read()), response.headers)
+                # An object can be longer than the lines that aiohttp reads.
+                async for chunk in response.content.iter_any():
+                    *lines, rest = (rest + chunk).split(b"\n")
+                    for line in lines:
+                        yield orjson.loads(line)
+        except (aiohttp.ClientError, TimeoutError, OSError, orjson.JSONDecodeError) as error:
+            raise UnclearError(action, 0, reason=type(error).__name__, message=str(error)) from error
 
     async def _send(self, method: str, path: str, body: Json | None, *, content_type: str, accept: str) -> Json:
         target = Target.of(path)

@@ -15,6 +15,7 @@ from dra_operator.api_resources import (
     NODE_CLAIMS,
     NODE_POOLS,
     NODES,
+    POD_GROUPS,
     PODS,
     QUEUE_USAGES,
     QUEUES,
@@ -25,6 +26,9 @@ from dra_operator.api_resources import (
     WatchedKinds,
 )
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
+from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.victims.settings import EvictionMode
 
 LEADING = frozenset(Role)
 REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
@@ -63,6 +67,8 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
         wanted += [_on(BIND_REQUESTS, "patch", "status"), _on(BIND_REQUESTS, "delete")]
     if Role.NODECLAIMS in settings.roles:
         wanted += _for_nodeclaims(settings.nodeclaims, frozenset(watched))
+    if Role.PODGROUPS in settings.roles and POD_GROUPS in watched:
+        wanted += _for_podgroups()
     if Role.KWOK in settings.roles and NODE_CLAIMS in watched:
         wanted += _for_kwok()
     if settings.leader_elect:
@@ -80,7 +86,12 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
 def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Permission]:
     wanted = [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
     wanted.append(_on(PODS, "patch", "status"))
-    wanted += [_on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES) if resource in watched]
+    wanted += [
+        _on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES, POD_GROUPS) if resource in watched
+    ]
+    wanted += [_on(resource, "patch", "status") for resource in watched if resource.kind is KubernetesPodGroup]
+    if settings.eviction is EvictionMode.ON and POD_GROUPS in watched:
+        wanted.append(_on(PODS, "create", "eviction"))
     if settings.bind_requests is BindRequestsMode.DEVICES:
         wanted += [_on(PODS, "get"), _on(PODS, "create", "binding")]
     if settings.nodeclaims is NodeClaimsMode.OWN and NODE_CLAIMS in watched:
@@ -102,6 +113,11 @@ def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[
         wanted += [_on(NODE_CLAIMS, "patch", "status"), _on(PODS, "create", "eviction"), _on(PODS, "delete")]
         wanted += [_on(NODE_POOLS, "patch", "status")] if NODE_POOLS in watched else []
     return wanted
+
+
+def _for_podgroups() -> list[Permission]:
+    watches = (Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in WATCHED_OWNERS)
+    return [_on(POD_GROUPS, "create"), _on(POD_GROUPS, "patch"), *watches]
 
 
 def _for_kwok() -> list[Permission]:

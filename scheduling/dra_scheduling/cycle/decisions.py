@@ -3,8 +3,10 @@
 import msgspec
 
 from dra_scheduling.disruption import Step
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import Victim
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
 
 PodCondition = Unschedulable | Waiting | OutOfBudget | Nominated
@@ -25,6 +27,14 @@ class NodeClaimOrder(msgspec.Struct, frozen=True, kw_only=True):
     nominated: tuple[Nominated, ...]
 
 
+class StaleGang(msgspec.Struct, frozen=True):
+    """Pods to evict because their gang or subgroup has been below its minimum for too long."""
+
+    job: JobKey
+    pods: tuple[Pod, ...]
+    message: str
+
+
 class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     """The decisions of one call.
 
@@ -41,6 +51,7 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     node_claims: tuple[NodeClaimOrder, ...] = ()
     withdrawn: tuple[NodeClaim, ...] = ()
     disruption: tuple[Step, ...] = ()
+    stale: tuple[StaleGang, ...] = ()
     promises: tuple[BindGroup, ...] = ()
     withdrawn_promises: tuple[Assignment, ...] = ()
 

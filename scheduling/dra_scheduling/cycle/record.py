@@ -162,6 +162,7 @@ def decisions_in_bytes(decisions: Decisions) -> bytes:
             ],
             "withdrawn": list(map(_named, decisions.withdrawn)),
             "disruption": list(map(_step, decisions.disruption)),
+            **({"stale": [str(pod.key) for one in decisions.stale for pod in one.pods]} if decisions.stale else {}),
         }
     )
 

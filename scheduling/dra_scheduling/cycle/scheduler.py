@@ -33,6 +33,7 @@ from dra_scheduling.cycle.provision import Provisioner, ProvisionState
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.share_changes import ShareChanges
+from dra_scheduling.cycle.stale_gangs import StaleGangs
 from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
@@ -42,6 +43,7 @@ from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.settings import EvictionMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
 AT_ONCE = 0.0
@@ -105,6 +107,8 @@ class Scheduler:
             deadlines=deadlines,
             reporter=reporter,
         )
+        grace = settings.staleness_seconds if settings.eviction.mode is EvictionMode.ON else None
+        self._stale = StaleGangs(self.cluster, grace, known.stale)
         self._has_looked = False
         self._openings = self.cluster.topology.openings
 
@@ -131,6 +135,8 @@ class Scheduler:
         self._has_looked = False
         if not self._is_leading and self._plan is None:
             return NO_DECISIONS
+        if self._plan is None and (stale := self._stale.decide()):
+            return Decisions(stale=stale)
         self._preemption.begin()
         decisions = self._decide_pods(now, steps)
         self._let_in(now)
@@ -148,7 +154,15 @@ class Scheduler:
             return None
         if self._provisioner is not None and self._provisioner.has_doubtful:
             return AT_ONCE
-        parts = (self._pods.queue, self._shares, self._provisioner, self._disruptor, self._forced, self._vanished)
+        parts = (
+            self._pods.queue,
+            self._shares,
+            self._provisioner,
+            self._disruptor,
+            self._forced,
+            self._vanished,
+            self._stale,
+        )
         times = (part.next_time() for part in parts if part is not None)
         return min((when for when in times if when is not None), default=None)
 
@@ -178,6 +192,7 @@ class Scheduler:
             pending=self._pods.state,
             provision=self._provisioner.state if self._provisioner is not None else None,
             disrupt=self._disruptor.state if self._disruptor is not None else None,
+            stale=self._stale.state,
             cooldown=self._cooldown.state,
             shares=self._shares.state,
             charges=self.cluster.ledger.charges,
@@ -210,6 +225,7 @@ class Scheduler:
 
     def _advance(self, now: float) -> None:
         self._cooldown.advance(now)
+        self._stale.now = now
         if self._plan is None and (self._forced.next_time() or self._vanished.next_time()):
             self._retry(self._forced.advance(now) | self._vanished.advance(now), now)
 
@@ -232,6 +248,7 @@ class Scheduler:
                 self._node_claim_written(event, now)
             case LeadershipChanged(is_leading):
                 self._is_leading = is_leading
+                self._stale.take_over()
                 if is_leading and self._provisioner is not None:
                     self._provisioner.begin()
             case DisruptionWrites(created) if self._disruptor is not None:
@@ -249,12 +266,15 @@ class Scheduler:
         wake = self.cluster.apply(value)
         if self._provisioner is not None and isinstance(value, Pod) and begins_to_terminate(before, value):
             self._provisioner.terminates(value)
+        if isinstance(value, Pod):
+            self._stale.touch((value,))
         self._pods.changed(value, now)
         self._wake(value, wake, now, known)
 
     def _removed(self, value: KubernetesObject, now: float) -> None:
         if isinstance(value, Pod):
             self._pods.forget(value.metadata.uid)
+            self._stale.touch((value,))
         self._retry(self._forced.replacing(value, None, now), now)
         self._vanished.removing(value, now)
         wake = self.cluster.remove(type(value), key_of(value))

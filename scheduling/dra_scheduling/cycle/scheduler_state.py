@@ -15,11 +15,13 @@ from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.preempt import PausedSearch
 from dra_scheduling.cycle.provision import ProvisionState
 from dra_scheduling.cycle.share_changes import Shares
+from dra_scheduling.cycle.stale_gangs import StaleState
 from dra_scheduling.devices.ledger import Charge, Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.fit.score_profiles import PACK, profile_named
 from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import DeviceID, ObjectKey
@@ -51,6 +53,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
     gpu: DeviceResource = DEFAULT_GPU
     grouping: Grouping = Grouping.SNAPSHOT
+    staleness_seconds: float = DEFAULT_GRACE
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
     eviction: EvictionSettings = DEFAULT_EVICTION
@@ -77,6 +80,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     pending: PendingState = PendingState()
     provision: ProvisionState | None = None
     disrupt: DisruptState | None = None
+    stale: StaleState = StaleState()
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
     last_charges: tuple[LastCharge, ...] = ()

@@ -37,6 +37,8 @@ class JobIndex:
         self.priority_classes: dict[str, PriorityClass] = {}
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
+        self.group_watchers: list[Callable[[JobKey], object]] = []
+        """Each is called with a group when it, or one of its members, changes."""
         self._described: dict[JobKey, Job] = {}
         self._jobs: dict[JobKey, Job] = {}
         self._memberships: dict[ObjectKey, Membership] = {}
@@ -174,6 +176,7 @@ class JobIndex:
 
     def _join(self, pod: Pod, membership: Membership) -> None:
         key, alone = membership.job, self._lone_job(pod)
+        self._touch(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
         if self._members.get(key, {}).get(pod.key) == implied:
@@ -191,6 +194,7 @@ class JobIndex:
         if membership is None:
             return
         key = membership.job
+        self._touch(key)
         implied, counts = self._members[key].pop(pod), self._implied[key]
         counts[implied] -= 1
         if not counts[implied]:
@@ -244,7 +248,12 @@ class JobIndex:
             return replace(job, priority=implied.priority)
         return replace(job, priority=named.value, preemption_policy=job.preemption_policy or named.preemption_policy)
 
+    def _touch(self, key: JobKey) -> None:
+        for watcher in self.group_watchers:
+            watcher(key)
+
     def _notify(self, key: JobKey) -> None:
+        self._touch(key)
         pods = self._pods(self._members.get(key, ()))
         for watcher in self.watchers:
             watcher(pods)

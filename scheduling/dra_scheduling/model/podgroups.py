@@ -5,6 +5,7 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.workloads import MetadataObject
+from kube_cel.quantity import Quantity
 
 POD_GROUP_ANNOTATION = "pod-group-name"
 SUBGROUP_LABEL = "kai.scheduler/subgroup-name"
@@ -57,10 +58,37 @@ class PodGroupSpec(Value, frozen=True):
     staleness_grace_period: str = ""
 
 
+class SchedulingReason(Value, frozen=True):
+    """One reason for which a group waits."""
+
+    reason: str = ""
+    message: str = ""
+
+
+class SchedulingCondition(Value, frozen=True):
+    """KAI's form of why a group waits."""
+
+    type: str = ""
+    status: str = ""
+    node_pool: str = ""
+    reasons: tuple[SchedulingReason, ...] = ()
+    last_transition_time: str = ""
+
+
+class GroupResources(Value, frozen=True):
+    """A group's part of its queue's figures, by resource."""
+
+    requested: dict[str, Quantity] = {}
+    allocated: dict[str, Quantity] = {}
+    allocated_non_preemptible: dict[str, Quantity] = {}
+
+
 class PodGroupStatus(Value, frozen=True):
     """The state of a group."""
 
     conditions: tuple[Condition, ...] = ()
+    scheduling_conditions: tuple[SchedulingCondition, ...] = ()
+    resources_status: GroupResources = GroupResources()
 
 
 class PodGroup(Value, frozen=True):

@@ -21,6 +21,7 @@ from dra_simulator.check.classes import class_remarks
 from dra_simulator.check.empty_cluster import EmptyCluster
 from dra_simulator.check.findings import Finding, Remark, Remarks, Severity
 from dra_simulator.check.fitting import Fitting
+from dra_simulator.check.group_objects import GroupChecks
 from dra_simulator.check.offer import OfferedDevices
 from dra_simulator.check.pods import CONTAINERS, Surroundings, pod_remarks
 from dra_simulator.check.pools import pool_remarks
@@ -91,6 +92,7 @@ class _Checks:
         self._replicas = _by_template(world.of(Pod))
         self._empty = EmptyCluster(world, features)
         self._queues = QueueChecks(world, self._index.classes)
+        self._groups = GroupChecks(world)
         self._storage = StorageChecks(world, self._empty.cluster.volumes)
         self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
 
@@ -123,6 +125,7 @@ class _Checks:
                 yield from self._of_pod(value, self._replicas[value.key])
             case _:
                 yield from self._queues.remarks(value)
+                yield from self._groups.remarks(value)
                 yield from self._storage.remarks(value)
 
     def _of_pod(self, pod: Pod, replicas: Sequence[Pod]) -> Remarks:
@@ -131,6 +134,7 @@ class _Checks:
             of_devices += self._fitting.pod_remarks(pod)
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
         yield from self._queues.pod_remarks(pod)
+        yield from self._groups.pod_remarks(pod)
         pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
         pod_class = self._empty.class_of(pending[0]) if pending and not of_devices else None
         if pod_class is not None and self._has_devices_for(pod_class):

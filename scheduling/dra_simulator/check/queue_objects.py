@@ -4,12 +4,13 @@ from collections.abc import Collection
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.podgroups import JobObject, PodGroup
+from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.queues import Queue
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.check.findings import Remarks, error, warning
+from dra_simulator.check.group_objects import cluster_of_jobs
 from dra_simulator.complete import World
 
 
@@ -18,10 +19,7 @@ class QueueChecks:
 
     def __init__(self, world: World, classes: Collection[str]) -> None:
         self._classes = classes
-        self._cluster = Cluster()
-        for value in world.objects if world.of(Queue) else ():
-            if isinstance(value, Queue | JobObject | Pod):
-                self._cluster.apply(value)
+        self._cluster = cluster_of_jobs(world, Queue) if world.of(Queue) else Cluster()
 
     def remarks(self, value: KubernetesObject) -> Remarks:
         """Yield what is wrong or suspicious in a Queue, or in the queue that a PodGroup names."""

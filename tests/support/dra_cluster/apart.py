@@ -28,6 +28,12 @@ SINCE_1_37 = dict.fromkeys(
 )
 # Where Kubernetes 1.36 keeps DeviceTaintRules.
 FLAGS = ("--runtime-config=resource.k8s.io/v1beta2=true",)
+GROUP_GATES = dict.fromkeys(("GenericWorkload", "TopologyAwareWorkloadScheduling", "DRAWorkloadResourceClaims"), True)
+
+
+def group_api() -> str:
+    """Where this version of Kubernetes keeps its own PodGroups."""
+    return f"scheduling.k8s.io/{'v1alpha2' if chosen_module().version.startswith('v1.36.') else 'v1beta1'}"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -53,7 +59,9 @@ class Apart:
 def apart() -> Iterator[Apart]:
     try:
         gates = GATES if chosen_module().version.startswith("v1.36.") else GATES | SINCE_1_37
-        plane = ControlPlane(feature_gates=gates, apiserver_flags=FLAGS)
+        plane = ControlPlane(
+            feature_gates=gates | GROUP_GATES, apiserver_flags=(*FLAGS, f"--runtime-config={group_api()}=true")
+        )
     except ControlPlaneError as error:
         pytest.fail(str(error), pytrace=False)
     with plane:

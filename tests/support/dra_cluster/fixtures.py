@@ -84,6 +84,12 @@ def nodeclaims(operators: Operators) -> RunningOperator:
     return operators.add("nodeclaims", roles="nodeclaims", account="dra-nodeclaims")
 
 
+@pytest.fixture(scope="session")
+def podgroups(operators: Operators) -> RunningOperator:
+    """The role `podgroups` in a process of its own, which a test has to start."""
+    return operators.add("podgroups", roles="podgroups", account="dra-podgroups")
+
+
 @pytest.fixture
 def machines(ground: World, nodeclaims: RunningOperator) -> Iterator[Machines]:
     """An instance type, and NodeClaims that the role `nodeclaims` looks after; the test is their provider."""

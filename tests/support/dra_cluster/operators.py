@@ -24,7 +24,7 @@ from dra_scheduling.model.kinds import REGISTRY
 
 BY_PROGRAM = (sys.executable, "-m", "dra_operator")
 BY_KOPF = (sys.executable, "-m", "kopf", "run", "-m", "dra_operator", "--all-namespaces", "--standalone")
-DEFAULT_ROLES = "scheduler,binder,nodeclaims"
+DEFAULT_ROLES = "scheduler,binder,nodeclaims,podgroups"
 READY_SECONDS = 90.0
 ENDS_SECONDS = 90.0
 REPORTED_BYTES = 20_000

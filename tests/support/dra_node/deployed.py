@@ -16,7 +16,7 @@ from dra_node.cluster import RealCluster
 from dra_node.node import PATIENCE
 from dra_node.scenario import Steps
 
-DEPLOYMENTS = ("dra-scheduler", "dra-binder", "dra-nodeclaims")
+DEPLOYMENTS = ("dra-scheduler", "dra-binder", "dra-nodeclaims", "dra-podgroups")
 """Their Leases have the same names."""
 TIMEOUT = "--timeout=10m"
 JOB = {

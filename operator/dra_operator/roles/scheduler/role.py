@@ -6,14 +6,17 @@ from collections.abc import Callable, Coroutine
 from functools import partial
 
 from dra_kube.api import Api
-from dra_kube.resources import Kind
+from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
 from dra_operator.api.leases import Leadership
+from dra_operator.api_resources import POD_GROUPS
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
+from dra_operator.roles.scheduler.group_sampler import GroupSampler
+from dra_operator.roles.scheduler.group_writer import GroupWriter
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
 from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
@@ -33,6 +36,7 @@ from dra_scheduling.cycle.recorder import RecordedDeadlines, RecordedScheduler, 
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import ClockDeadlines, SearchDeadlines
+from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
@@ -68,6 +72,7 @@ class SchedulerRole:
         gate: LevelGate,
         progress: Callable[[Kind], int],
         failed: Callable[[str], None],
+        served: tuple[Resource, ...],
     ) -> None:
         self._gate = gate
         self._level_wanted = asyncio.Event()
@@ -82,16 +87,21 @@ class SchedulerRole:
         # What others make may be talked about; making it beside them would give every pod two nodes.
         groups = frozenset((OWN_GROUP,)) if settings.nodeclaims is NodeClaimsMode.OWN else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
-        loop = _loop(_loop_settings(settings, groups), ClockDeadlines(clock), self._recording)
+        loop = _loop(_loop_settings(settings, groups, served), ClockDeadlines(clock), self._recording)
         self._queues = QueueWriter(api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over))
+        self._groups = GroupWriter(
+            api, cache, recorder.tell, served=served, may_write=lambda: self._leads_in(self._taken_over)
+        )
+        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit))
+        queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._thread = SchedulingThread(
             loop,
             clock=steady_wall_clock(),
             calls=Calls(
                 ask_level=lambda: self._call(self._level_wanted.set),
-                deliver=lambda decisions: self._call(self._decided, decisions),
+                deliver=self._deliver,
                 failed=lambda error: self._call(failed, f"the scheduling thread ended: {error!r}"),
-                sample=QueueSampler(loop.cluster, partial(self._call, self._queues.submit)).run,
+                sample=lambda now: min(queue_sampler.run(now), self._group_sampler.run(now)),
             ),
         )
         self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=lambda: leadership.is_leading)
@@ -142,7 +152,7 @@ class SchedulerRole:
         self._thread.start()
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
-        writers += [self._disruptions.run(), self._plain.run(), self._queues.run()]
+        writers += [self._disruptions.run(), self._plain.run(), self._queues.run(), *self._groups.jobs()]
         return (self._tell_level(), self._tell_leadership(), self._status.run(), *writers)
 
     def leadership_changed(self) -> None:
@@ -189,12 +199,19 @@ class SchedulerRole:
                 await self._takeover.run()
             if self._leads_in(term):
                 self._taken_over = term
+                self._groups.take_over()
                 self._thread.inbox.put(LeadershipChanged(is_leading=True))
 
     def _leads_in(self, term: int) -> bool:
         return term == self._term and self._leadership.is_leading
 
+    def _deliver(self, decisions: Decisions) -> None:
+        """Hand decisions from the scheduling thread to the event loop."""
+        self._call(self._decided, decisions)
+        self._group_sampler.decided(decisions)
+
     def _decided(self, decisions: Decisions) -> None:
+        self._groups.evict(decisions.stale)
         for outcome in decisions.outcomes:
             self._status.decided(outcome)
         for promised in decisions.withdrawn_promises:
@@ -241,7 +258,9 @@ def _loop(settings: SchedulerSettings, deadlines: SearchDeadlines, sink: Sink | 
     return RecordedScheduler(Scheduler(settings, deadlines=recorded, reporter=reporter), recorded, sink)
 
 
-def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> SchedulerSettings:
+def _loop_settings(
+    settings: Settings, groups: frozenset[str] | None, served: tuple[Resource, ...]
+) -> SchedulerSettings:
     plans = PlanSettings(
         idle_seconds=settings.batch_idle_seconds,
         max_seconds=settings.batch_max_seconds,
@@ -257,6 +276,9 @@ def _loop_settings(settings: Settings, groups: frozenset[str] | None) -> Schedul
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         profile=settings.scoring,
+        # Without the CRD nobody could create the groups that pods would wait for.
+        grouping=Grouping.WATCHED if settings.grouping and POD_GROUPS in served else Grouping.OFF,
+        staleness_seconds=settings.staleness_seconds,
         eviction=EvictionSettings(
             mode=settings.eviction,
             prefer=settings.prefer,

@@ -1,0 +1,103 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/component: podgroups
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  # One of them works, the other watches and takes over.
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: podgroups
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/component: podgroups
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-podgroups
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      nodeSelector:
+        kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: dra-scheduler
+              app.kubernetes.io/component: podgroups
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.1.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: podgroups
+            # The scheduler needs the same.
+            - name: DRA_SCHEDULER_NAME
+              value: dra-scheduler
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":8080"
+            - name: DRA_LOG_FORMAT
+              value: json
+          ports:
+            - name: http
+              containerPort: 8080
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests:
+              cpu: 250m
+              memory: 384Mi
+            limits:
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: podgroups

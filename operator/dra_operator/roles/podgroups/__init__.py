@@ -1,0 +1,1 @@
+"""The role `podgroups`: writes the PodGroups that follow from workloads."""

@@ -1,0 +1,121 @@
+"""Watches one custom kind for as long as its CRD exists. Kopf cannot: it looks for kinds only at its start."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Iterable
+from contextlib import suppress
+from typing import Protocol
+from urllib.parse import quote
+
+from dra_kube.api import JSON, Api, Json
+from dra_kube.errors import ApiError, MissingError
+from dra_operator.logs import log
+from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind
+from dra_scheduling.model.ids import ObjectKey
+
+ABSENT_SECONDS = 30.0
+"""How often a kind that is not served is looked for. A pod of that kind cuts the wait short."""
+RECONNECT_SECONDS = 1.0
+PAGE = 200
+METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
+
+_log = log("podgroups")
+
+
+class WatchingApi(Api, Protocol):
+    """An API server that can be watched."""
+
+    def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
+        """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
+        ...
+
+
+class WorkloadWatch:
+    """Keeps the grouper's workloads of one kind current, and passes the groups that this concerns to `touch`."""
+
+    def __init__(
+        self, api: WatchingApi, kind: OwnerKind, grouper: PodGrouper, touch: Callable[[Iterable[JobKey]], None]
+    ) -> None:
+        self._api, self._kind, self._grouper, self._touch = api, kind, grouper, touch
+        self._accept = JSON if kind.grouped_by is GroupedBy.SPEC else METADATA
+        self._needed = asyncio.Event()
+        self._is_served = False
+
+    async def exists(self, key: ObjectKey) -> bool:
+        """Ask the server for a workload that the watch has not shown. Raises `ApiError`."""
+        kind = self._kind
+        for version in kind.versions:
+            path = f"/apis/{kind.group}/{version}/namespaces/{key.namespace}/{kind.plural}/{quote(key.name, safe='')}"
+            with suppress(MissingError):
+                await self._api.request("GET", path, accept=METADATA.format(""))
+                self._needed.set()
+                return True
+        return False
+
+    async def run(self) -> None:
+        """List and watch until cancelled."""
+        while True:
+            self._needed.clear()
+            if not await self._follow_any_version():
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(self._needed.wait(), ABSENT_SECONDS)
+            await asyncio.sleep(RECONNECT_SECONDS)
+
+    async def _follow_any_version(self) -> bool:
+        """Return when the watch has ended, and whether to list again at once."""
+        for version in self._kind.versions:
+            try:
+                await self._follow(f"{self._kind.group}/{version}")
+            except MissingError:
+                continue
+            except ApiError as error:
+                _log.warning("a workload kind cannot be watched", kind=self._kind.kind, error=str(error))
+                return False
+            return True
+        if self._is_served:
+            _log.info("stopped watching a workload kind", kind=self._kind.kind)
+        self._is_served = False
+        self._keep_only(set())
+        return False
+
+    async def _follow(self, api_version: str) -> None:
+        path = f"/apis/{api_version}/{self._kind.plural}"
+        version = await self._list(path, api_version)
+        if not self._is_served:
+            _log.info("watching a workload kind", kind=self._kind.kind, version=api_version)
+        self._is_served = True
+        while version:
+            async for event in self._api.watch(path, version, accept=self._accept.format("")):
+                raw = event["object"]
+                # After an error, which is mostly an expired version, the server ends the watch.
+                version = "" if event["type"] == "ERROR" else raw["metadata"]["resourceVersion"]
+                if event["type"] in {"ADDED", "MODIFIED"}:
+                    self._take(raw, api_version)
+                elif event["type"] == "DELETED":
+                    self._touch(self._grouper.set_workload(self._key(raw), None))
+            await asyncio.sleep(RECONNECT_SECONDS)
+
+    async def _list(self, path: str, api_version: str) -> str:
+        listed, token = set(), ""
+        while True:
+            query = f"?limit={PAGE}&continue={quote(token)}"
+            page = await self._api.request("GET", path + query, accept=self._accept.format("List"))
+            for raw in page.get("items") or ():
+                listed.add(self._key(raw))
+                self._take(raw, api_version)
+            if not (token := page["metadata"].get("continue")):
+                self._keep_only(listed)
+                return str(page["metadata"]["resourceVersion"])
+
+    def _key(self, raw: Json) -> WorkloadKey:
+        return WorkloadKey(self._kind, ObjectKey(raw["metadata"].get("namespace", ""), raw["metadata"]["name"]))
+
+    def _take(self, raw: Json, api_version: str) -> None:
+        whole = {**raw, "apiVersion": api_version, "kind": self._kind.kind}
+        self._touch(self._grouper.set_workload(self._key(raw), whole))
+
+    def _keep_only(self, listed: set[WorkloadKey]) -> None:
+        for name in self._grouper.workloads(self._kind):
+            if name not in listed:
+                self._touch(self._grouper.set_workload(name, None))

@@ -1,0 +1,98 @@
+"""Reports on the groups that have changed, on the scheduling thread and at intervals, and counts those that wait."""
+
+import math
+from collections.abc import Callable, Sequence
+
+from msgspec.structs import replace
+
+from dra_operator.logs import log
+from dra_operator.metrics import WAITING_GANGS
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.cycle.group_reports import DISRUPTION_TARGET, GroupReport, group_report
+from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, JobKey
+from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.state.assignments import Assignment
+
+SAMPLE_SECONDS = 1.0
+PREEMPTED = Condition(DISRUPTION_TARGET, "True", "PreemptionByScheduler", "all pods are evicted for another job")
+
+_log = log("groups")
+
+
+class GroupSampler:
+    """Calls `deliver` with each changed group that has an object; its report is None if it is gone or not ours."""
+
+    def __init__(
+        self, cluster: Cluster, deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None]
+    ) -> None:
+        self._cluster = cluster
+        self._deliver = deliver
+        self._due = 0.0
+        self._changed: set[JobKey] = set()
+        self._refusals: dict[JobKey, dict[ObjectKey, PodCondition]] = {}
+        self._victims: dict[JobKey, str] = {}
+        """For each group that is being evicted as a whole, the UID of one of its victims."""
+        self._counted: dict[JobKey, str] = {}
+        cluster.jobs.group_watchers.append(self._changed.add)
+
+    def decided(self, decisions: Decisions) -> None:
+        """Note why members wait, and which groups are victims."""
+        jobs = self._cluster.jobs
+        for outcome in (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated)):
+            if (membership := jobs.membership(outcome.pod)) is not None:
+                self._changed.add(membership.job)
+                if not isinstance(outcome, Assignment):
+                    self._refusals.setdefault(membership.job, {})[outcome.pod.key] = outcome
+        for pod in filter(None, (self._cluster.pod(one.key) for one in decisions.victims)):
+            if (job := jobs.group_of(pod)) is not None and job.disruption is DisruptionMode.ALL:
+                self._victims[job.key] = pod.metadata.uid
+                self._changed.add(job.key)
+
+    def run(self, now: float) -> float:
+        """Take a sample if one is due, and return when the next one is. No statement may be open."""
+        if self._changed and now >= self._due:
+            self._due = now + SAMPLE_SECONDS
+            changed = sorted(self._changed)
+            self._changed.clear()
+            try:
+                self._deliver([(key, self._report(key)) for key in changed])
+            except Exception as error:  # noqa: BLE001  scheduling goes on without a report
+                _log.error("the state of the groups could not be read", exc_info=error)
+        return self._due if self._changed else math.inf
+
+    def _report(self, key: JobKey) -> GroupReport | None:
+        cluster, refusals, victim = self._cluster, self._pending_refusals(key), self._victims.pop(key, "")
+        job = cluster.jobs.get(key)
+        if job is None or key not in cluster.jobs.groups:
+            faults = (cluster.jobs.job_of(one.pod).fault for one in refusals.values() if job is None)
+            self._count(key, next((fault.reason for fault in faults if fault), ""))
+            return None
+        members = cluster.jobs.members(job)
+        is_ours = any(pod.spec.scheduler_name in cluster.scheduler_names for pod in members)
+        if not is_ours and (members or (key.kind != POD_GROUP and not victim)):
+            self._count(key, "")
+            return None
+        report = group_report(cluster, job, refusals)
+        self._count(key, report.scheduled.reason if report.is_waiting and job.is_gang else "")
+        if victim and (not report.scheduled.is_true or any(pod.metadata.uid == victim for pod in members)):
+            self._victims[key] = victim
+            return replace(report, disruption=PREEMPTED)
+        return report
+
+    def _pending_refusals(self, key: JobKey) -> dict[ObjectKey, PodCondition]:
+        """Return the latest refusals of the group's pending members, and forget the others."""
+        cluster, known = self._cluster, self._refusals.pop(key, {})
+        pods = (pod for pod in map(cluster.pod, known) if pod is not None and cluster.is_pending(pod))
+        kept = {pod.key: known[pod.key] for pod in pods if (one := cluster.jobs.membership(pod)) and one.job == key}
+        if kept:
+            self._refusals[key] = kept
+        return kept
+
+    def _count(self, key: JobKey, reason: str) -> None:
+        if before := self._counted.pop(key, ""):
+            WAITING_GANGS.labels(before).dec()
+        if reason:
+            self._counted[key] = reason
+            WAITING_GANGS.labels(reason).inc()

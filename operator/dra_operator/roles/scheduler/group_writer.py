@@ -1,0 +1,150 @@
+"""Writes the status and the Events of PodGroups, ours and Kubernetes' own, and evicts stale gangs."""
+
+import asyncio
+import time
+from collections.abc import Callable, Coroutine, Iterable, Sequence
+
+from msgspec.structs import replace
+
+from dra_kube.api import MERGE_PATCH, Api
+from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.resources import Resource
+from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api.evictions import KubeEvictions
+from dra_operator.metrics import EVICTIONS
+from dra_operator.roles.scheduler.queue_writer import WRITE_PAUSE
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.group_reports import PASSING_REASONS, GroupReport, kubernetes_conditions, pod_group_status
+from dra_scheduling.jobs.job import POD_GROUP, JobKey
+from dra_scheduling.jobs.staleness import STALE
+from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import key_of, write, write_value
+
+PASSING_SECONDS = 5.0
+"""A state that every gang passes through is written only if it lasts this long."""
+REWRITE_SECONDS = 10.0
+"""New figures under the same reason wait this long."""
+EVICTORS = 4
+Group = PodGroup | KubernetesPodGroup
+
+
+class GroupWriter:
+    """Brings each group up to its latest report. `served` has the kinds of groups in the versions that are watched."""
+
+    def __init__(
+        self,
+        api: Api,
+        cache: Cache,
+        tell: Callable[[EventMessage], None],
+        *,
+        served: Iterable[Resource],
+        may_write: Callable[[], bool],
+    ) -> None:
+        self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
+        self._served = {one.kind: one for one in served}
+        self._reports: dict[JobKey, GroupReport] = {}
+        self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
+        self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
+        self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
+
+    def jobs(self) -> list[Coroutine[None, None, None]]:
+        """Return what is to run until it is cancelled."""
+        return [self._outdated.work(self._write), *(self._evictions.work(self._evict) for _ in range(EVICTORS))]
+
+    def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
+        """Take the latest reports; None forgets a group."""
+        for key, report in reports:
+            before = self._reports.pop(key, None)
+            if report is None:
+                self._outdated.forget(key)
+            else:
+                self._reports[key] = report
+                if report != before:
+                    self._outdated.add_in(key, _patience(before, report))
+
+    def take_over(self) -> None:
+        """Write what the last leader has left unwritten, once this one has had time to decide."""
+        for key in self._reports:
+            self._outdated.add_in(key, PASSING_SECONDS)
+
+    def evict(self, gangs: Iterable[StaleGang]) -> None:
+        """Try once to evict each pod. The scheduler decides anew about those that stay."""
+        for gang in gangs:
+            for pod in gang.pods:
+                self._stale[pod.key] = (pod, gang)
+                self._evictions.add(pod.key)
+
+    def _group(self, key: JobKey) -> Group | None:
+        name = ObjectKey(key.namespace, key.name)
+        return self._cache.get(PodGroup, name) if key.kind == POD_GROUP else self._cache.get(KubernetesPodGroup, name)
+
+    async def _write(self, key: JobKey) -> None:
+        report, group, now = self._reports.get(key), self._group(key), time_of(time.time())
+        if report is None or group is None or group.metadata.uid != report.uid or not self._may_write():
+            return
+        resource = self._served[type(group)]
+        path = resource.object_path(key_of(group), "status")
+        if isinstance(group, PodGroup):
+            status = pod_group_status(report, group.status, now)
+            if status == group.status:
+                return
+            conditions = status.conditions
+            await self._api.request("PUT", path, write(replace(group, status=status)))
+        else:
+            conditions = kubernetes_conditions(report, group.status, resource.version, now)
+            if conditions == group.status.conditions:
+                return
+            version = {"resourceVersion": group.metadata.resource_version}
+            patch = {"metadata": version, "status": {"conditions": list(map(write_value, conditions))}}
+            await self._api.request("PATCH", path, patch, content_type=MERGE_PATCH)
+        self._announce(group, conditions)
+        await asyncio.sleep(WRITE_PAUSE)
+
+    def _announce(self, group: Group, conditions: Iterable[Condition]) -> None:
+        """Record an Event for each new reason. A group that starts without having waited gets none."""
+        before = {one.type: one.reason for one in group.status.conditions}
+        for one in conditions:
+            if one.reason == before.get(one.type, "Scheduled") or one.reason in PASSING_REASONS - {"GangIncomplete"}:
+                continue
+            severity = EventType.NORMAL if one.reason in {"Scheduled", "Nominated"} else EventType.WARNING
+            self._event(group, severity, one.reason, one.message)
+
+    async def _evict(self, key: ObjectKey) -> None:
+        if key not in self._stale:
+            return
+        pod, gang = self._stale.pop(key)
+        if not self._may_write():
+            return
+        try:
+            await KubeEvictions(self._api).evict(pod)
+        except (MissingError, ConflictError):
+            return
+        except ApiError as error:
+            reason, message = "EvictionFailed", f"{gang.message}; {error}"
+        else:
+            reason, message = "StaleGangEvicted", gang.message
+            EVICTIONS.labels(STALE).inc()
+        for value in filter(None, (pod, self._group(gang.job) if pod is gang.pods[0] else None)):
+            self._event(value, EventType.WARNING, reason, message)
+
+    def _event(self, value: Group | Pod, severity: EventType, reason: str, message: str) -> None:
+        regarding = Regarding.of(value)
+        if isinstance(value, KubernetesPodGroup):
+            regarding = replace(regarding, api_version=self._served[KubernetesPodGroup].api_version)
+        self._tell(EventMessage(regarding=regarding, severity=severity, reason=reason, message=message))
+
+
+def _patience(before: GroupReport | None, report: GroupReport) -> float:
+    """Return for how many seconds the write of a changed report may wait."""
+    if before is not None and (before.stale, before.disruption) != (report.stale, report.disruption):
+        return 0.0
+    if report.scheduled.reason in PASSING_REASONS:
+        return PASSING_SECONDS
+    return REWRITE_SECONDS if before is not None and before.scheduled.reason == report.scheduled.reason else 0.0

@@ -1,0 +1,151 @@
+"""The state of a group as people see it: in its status, in metrics and in `dra gangs`."""
+
+import math
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.gangs.topology_domains import levels_of
+from dra_scheduling.jobs import staleness
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
+from dra_scheduling.model.podgroups import GroupResources, PodGroupStatus, SchedulingCondition, SchedulingReason
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.queue_status import quantities
+from dra_scheduling.state.assignments import Nominated
+
+SCHEDULED, UNSCHEDULABLE, DISRUPTION_TARGET = "Scheduled", "Unschedulable", "DisruptionTarget"
+NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
+PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
+"""Every gang goes through these on its way."""
+KAI_REASONS = frozenset({"NonPreemptibleOverQuota", "OverLimit", "PreemptionDelayNotElapsed", "QueueDoesNotExist"})
+
+
+class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
+    """The numbers are pods. The conditions have no times; `disruption` is set once the group is chosen as a victim."""
+
+    key: JobKey
+    uid: str
+    placed: int
+    pending: int
+    scheduled: Condition
+    stale: Condition | None
+    resources: GroupResources
+    disruption: Condition | None = None
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether pods of its minimum are pending."""
+        return bool(self.pending) and not self.scheduled.is_true
+
+
+def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GroupReport:
+    """Return the report on a group, given the latest decisions about pending pods."""
+    jobs = cluster.jobs
+    members, placed = jobs.members(job), jobs.placed(job)
+    pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
+    pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
+    completed = list(filter(staleness.has_completed, members))
+    scheduled = _progress(cluster, job, [*placed, *completed], pending) or _refused(pending, waiting)
+    return GroupReport(
+        key=job.key,
+        uid=job.uid,
+        placed=len(placed),
+        pending=len(pending),
+        scheduled=scheduled,
+        stale=_stale(cluster, job, placed),
+        resources=_resources(cluster, job, placed, pending),
+    )
+
+
+def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> Condition | None:
+    """Return the condition `Scheduled`, unless it depends on why the pending pods are refused."""
+
+    def reach_minimum(pods: Sequence[Pod]) -> bool:
+        return bool(pods) and job.root.is_satisfied(Counter(cluster.jobs.leaf_of(job, pod) for pod in pods))
+
+    if job.fault is None and reach_minimum(placed):
+        if reach_minimum([pod for pod in placed if pod.spec.node_name]):
+            return Condition(SCHEDULED, "True", SCHEDULED, "the minimum is bound")
+        return Condition(SCHEDULED, "False", BEING_BOUND, "the minimum has its nodes and is being bound")
+    levels = (levels_of(cluster, job, one.constraint) for one in job.root.walk() if one.constraint.is_set)
+    if fault := job.fault or next((one for one in levels if isinstance(one, Refusal)), None):
+        return Condition(SCHEDULED, "False", fault.reason, fault.message)
+    if not placed and not pending:
+        return Condition(SCHEDULED, "False", NO_PODS, f"no active pod in namespace {job.key.namespace} belongs to it")
+    if not reach_minimum(alive := [*placed, *pending]):
+        return Condition(
+            SCHEDULED, "False", INCOMPLETE, f"only {staleness.progress(cluster.jobs, job, '', alive)} exist"
+        )
+    return None
+
+
+def _refused(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+    for pod in pending:
+        outcome = waiting.get(pod.key)
+        if outcome is not None and outcome.pod.metadata.uid == pod.metadata.uid:
+            has_reason = outcome.reasons and not isinstance(outcome, Nominated)
+            reason = outcome.reasons[0].reason if has_reason else type(outcome).__name__
+            return Condition(SCHEDULED, "False", reason, outcome.message)
+    return Condition(SCHEDULED, "False", PENDING, "no decision yet")
+
+
+def _stale(cluster: Cluster, job: Job, placed: Sequence[Pod]) -> Condition | None:
+    parts = staleness.stale_parts(cluster.jobs, job, placed) if staleness.grace_of(job) < math.inf else {}
+    for part, pods in parts.items():
+        if any(pod.spec.node_name for pod in pods):
+            reason = staleness.SUBGROUP_BELOW_MINIMUM if part else staleness.BELOW_MINIMUM
+            return Condition(staleness.STALE, "True", reason, staleness.stale_message(cluster.jobs, job, part, pods))
+    return None
+
+
+def _resources(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> GroupResources:
+    if not cluster.queues:
+        return GroupResources()
+    held = +Counter(cluster.charges.held_by(placed))
+    requested = quantities(held + Counter(cluster.charges.demand(pending)))
+    return GroupResources(requested, quantities(held), {} if job.is_preemptible else quantities(held))
+
+
+def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> PodGroupStatus:
+    """Return the status of a PodGroup of ours. Conditions of others stay; `now` is RFC 3339."""
+    conditions = with_condition(before.conditions, replace(report.scheduled, last_transition_time=now))
+    noted = condition_of(conditions, staleness.STALE)
+    # The grace period of the whole gang does not start with that of a subgroup.
+    if noted is not None and (report.stale is None or report.stale.reason != noted.reason):
+        conditions = without_condition(conditions, staleness.STALE)
+    if report.stale is not None:
+        conditions = with_condition(conditions, replace(report.stale, last_transition_time=now))
+    if not report.is_waiting:
+        return PodGroupStatus(conditions, (), report.resources)
+    why = condition_of(conditions, SCHEDULED) or report.scheduled
+    unschedulable = SchedulingCondition(
+        type="UnschedulableOnNodePool",
+        status="True",
+        node_pool="default",
+        reasons=(SchedulingReason(why.reason if why.reason in KAI_REASONS else "PodSchedulingErrors", why.message),),
+        last_transition_time=why.last_transition_time,
+    )
+    return PodGroupStatus(conditions, (unschedulable,), report.resources)
+
+
+def kubernetes_conditions(
+    report: GroupReport, before: KubernetesPodGroupStatus, version: str, now: str
+) -> tuple[Condition, ...]:
+    """Return the conditions of a PodGroup of Kubernetes in that API version. Once scheduled, it stays so."""
+    conditions, kind = before.conditions, SCHEDULED_CONDITIONS[version]
+    known = condition_of(conditions, kind)
+    if (known is None or not known.is_true) and (report.is_waiting or report.scheduled.is_true):
+        reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": "SchedulerError"}.get(report.scheduled.reason, UNSCHEDULABLE)
+        new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
+        conditions = with_condition(conditions, new)
+    if report.disruption is not None:
+        return with_condition(conditions, replace(report.disruption, last_transition_time=now))
+    return without_condition(conditions, DISRUPTION_TARGET) if report.scheduled.is_true else conditions

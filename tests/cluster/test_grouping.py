@@ -1,0 +1,196 @@
+"""Gangs from Jobs, JobSets and Kubernetes' PodGroups, with the real Job controller and garbage collector."""
+
+from collections.abc import Iterator
+
+import pytest
+
+from dra_builders import manifests
+from dra_cluster.apart import Apart, group_api
+from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
+from dra_cluster.mirror import CLAIMS, EVENTS, PODS
+from dra_cluster.operators import RunningOperator
+from dra_cluster.world import World
+from dra_controlplane.client import ApiError, Json, path_of
+from dra_controlplane.installation import DEFINITIONS
+from dra_controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.controlplane
+
+GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
+MINIMUM = "kai.scheduler/batch-min-member"
+PATIENCE = 90.0
+
+
+@pytest.fixture(scope="module", autouse=True)
+def operator(apart: Apart) -> Iterator[RunningOperator]:
+    running = apart.operator("gangs")
+    yield running
+    running.kill()
+
+
+@pytest.fixture(scope="module")
+def grouper(apart: Apart) -> Iterator[RunningOperator]:
+    role = apart.operators.add("grouper", roles="podgroups", account="dra-podgroups")
+    yield role
+    role.kill()
+
+
+def job_spec(pods: int, *claims: Json) -> Json:
+    template = {"spec": manifests.pod("p", *claims)["spec"] | {"restartPolicy": "Never"}}
+    return {"parallelism": pods, "completions": pods, "template": template}
+
+
+def job(site: World, name: str, spec: Json, annotations: Json) -> Json:
+    metadata = {"name": name, "annotations": annotations}
+    return site.create({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec})
+
+
+def groups(site: World, resource: str = GROUPS) -> tuple[Json, ...]:
+    return site.api.items(resource, namespace=site.namespace)
+
+
+def condition(site: World, reason: str, resource: str = GROUPS) -> Json:
+    def found() -> Json:
+        conditions = (one for group in groups(site, resource) for one in group.get("status", {}).get("conditions", ()))
+        return next((one for one in conditions if one["reason"] == reason), {})
+
+    return site.mirror.until(found, f"a group with the reason {reason}")
+
+
+def event(site: World, kind: str, reason: str) -> str:
+    def found() -> str:
+        events = (one for one in site.mirror.items(EVENTS, site.namespace) if one["involvedObject"]["kind"] == kind)
+        return next((one["message"] for one in events if one["reason"] == reason), "")
+
+    return site.mirror.until(found, f"the event {reason} of a {kind}")
+
+
+def wait_bound(site: World, count: int) -> None:
+    site.mirror.until(lambda: len(site.bound_pods()) == count, f"{count} bound pods")
+
+
+def create_custom(site: World, api_version: str, kind: str, **body: Json) -> Json:
+    """Installs the kind, and creates an object of it."""
+    site.api.apply(definition(api_version, kind))
+    path = path_of(f"{api_version}/{kind.lower()}s", namespace=site.namespace)
+
+    def created() -> Json:
+        try:
+            return site.api.request("POST", path, {"apiVersion": api_version, "kind": kind, **body})
+        except ApiError:
+            return {}
+
+    return site.mirror.until(created, f"{kind} to be served")
+
+
+def test_without_the_role_only_gangs_wait(site: World, grouper: RunningOperator) -> None:
+    grouper.kill()
+    site.node("n")
+    gang = job(site, "gang", job_spec(2), {MINIMUM: "2"})
+    job(site, "plain", job_spec(3), {})
+
+    wait_bound(site, 3)
+    names = [pod["metadata"]["name"] for pod in site.mirror.items(PODS, site.namespace)]
+    site.pending(min(names), "role podgroups", "Job gang")
+    grouper.run()
+    wait_bound(site, 5)
+
+    assert [one["metadata"]["name"] for one in groups(site)] == [f"pg-gang-{gang['metadata']['uid']}"]
+    assert not any(pod["metadata"].get("annotations") for pod in site.mirror.items(PODS, site.namespace))
+
+
+def test_a_job_starts_whole_and_is_evicted_when_stale(
+    site: World, grouper: RunningOperator, operator: RunningOperator
+) -> None:
+    grouper.run()
+    waiting = 'dra_scheduler_waiting_gangs{reason="GangDoesNotFit"}'
+    site.gpu_node("a", 2)
+    spec = job_spec(3, manifests.from_template("gpu", site.gpu_template(site.gpu_class())))
+    job(site, "train", spec, {MINIMUM: "3", "kai.scheduler/staleness-grace-period": "2s"})
+    condition(site, "GangDoesNotFit")
+    assert (site.bound_pods(), operator.metric(waiting)) == ([], 1)
+    assert event(site, "PodGroup", "GangDoesNotFit")
+
+    second = site.gpu_node("b", 1)
+    condition(site, "Scheduled")
+    wait_bound(site, 3)
+    assert operator.metric(waiting) == 0
+    assert "schedulingConditions" not in groups(site)[0]["status"]
+
+    lost, *others = sorted(site.bound_pods(), key=site.node_of, reverse=True)
+    site.remove("v1/nodes", second)
+    site.remove(PODS, lost)
+    assert "2 of 3 pods" in event(site, "PodGroup", "StaleGangEvicted")
+    site.mirror.until(lambda: all("deletionTimestamp" in site.find_pod(one)["metadata"] for one in others), "evictions")
+
+
+def test_a_group_follows_the_annotation_of_its_job(site: World, grouper: RunningOperator) -> None:
+    grouper.run()
+    site.node("n")
+    job(site, "train", job_spec(2), {MINIMUM: "many"})
+    path = path_of("batch/v1/jobs", "train", namespace=site.namespace)
+    assert 'not "many"' in event(site, "Job", "PodGrouperWarning")
+
+    site.api.patch(path, {"metadata": {"annotations": {MINIMUM: "5"}}})
+    assert condition(site, "GangIncomplete")["message"] == "only 2 of 5 pods exist"
+    site.api.patch(path, {"metadata": {"annotations": {MINIMUM: "2"}}})
+    wait_bound(site, 2)
+
+    site.api.request("DELETE", path, {"propagationPolicy": "Background"})
+    wait_until(lambda: not groups(site), "the group to be collected", seconds=PATIENCE)
+
+
+def test_job_sets_are_watched_while_their_crd_exists(site: World, grouper: RunningOperator) -> None:
+    grouper.run()
+    process, start = grouper.pid, grouper.log_size()
+    site.node("n")
+    metadata = {"name": "llm", "labels": {"kai.scheduler/queue": "research"}}
+    train_job = create_custom(site, "trainer.kubeflow.org/v1alpha1", "TrainJob", metadata=metadata)
+    parts = [{"name": name, "replicas": n, "template": {"spec": job_spec(n)}} for name, n in (("a", 1), ("b", 2))]
+    owned = {"name": "llm", "ownerReferences": [controller_of(train_job)]}
+    job_set = create_custom(site, JOB_SET_API, "JobSet", metadata=owned, spec={"replicatedJobs": parts})
+
+    create_jobs(site, job_set, "b")
+    condition(site, "GangIncomplete")
+    assert (site.bound_pods(), groups(site)[0]["spec"]["queue"]) == ([], "research")
+    create_jobs(site, job_set, "a")
+    wait_bound(site, 5)
+
+    site.api.delete(DEFINITIONS, "jobsets.jobset.x-k8s.io")
+    wait_until(lambda: "stopped watching" in grouper.log_tail(start, 10**6), "the watch to stop", seconds=PATIENCE)
+    assert (grouper.pid, grouper.ask("/readyz")[0]) == (process, 200)
+
+
+def kubernetes_group(site: World, *claims: Json, **spec: object) -> None:
+    """Creates the pods a and b, and then their gang."""
+    for name in "ab":
+        site.pod(name, *claims, schedulingGroup={"podGroupName": "g"})
+    spec |= {"schedulingPolicy": {"gang": {"minCount": 2}}, "resourceClaims": claims}
+    site.create({"apiVersion": group_api(), "kind": "PodGroup", "metadata": {"name": "g"}, "spec": spec})
+
+
+def test_a_group_of_kubernetes_waits_for_one_domain(site: World) -> None:
+    resource = f"{group_api()}/podgroups"
+    for name in ("a1", "b1"):
+        site.node(name, labels={"rack": name[0]}, resources={"pods": "1"})
+    kubernetes_group(site, schedulingConstraints={"topology": [{"key": "rack"}]})
+    condition(site, "Unschedulable", resource)
+    assert site.bound_pods() == []
+
+    site.node("b2", labels={"rack": "b"}, resources={"pods": "1"})
+
+    assert {site.bound(name)[:2] for name in "ab"} == {"b1", "b2"}
+    expected = "PodGroupScheduled" if "v1alpha2" in resource else "PodGroupInitiallyScheduled"
+    assert condition(site, "Scheduled", resource)["type"] == expected
+
+
+def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
+    site.gpu_node("small", 1, resources={"pods": "1"})
+    large = site.gpu_node("large", 1)
+    kubernetes_group(site, manifests.from_template("gpu", site.gpu_template(site.gpu_class())))
+
+    wait_bound(site, 2)
+
+    (claim,) = site.api.items(CLAIMS, namespace=site.namespace)
+    assert set(map(site.node_of, "ab")) == {large}
+    assert [(one["resource"], one["name"]) for one in claim["status"]["reservedFor"]] == [("podgroups", "g")]
