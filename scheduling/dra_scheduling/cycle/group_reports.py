@@ -13,6 +13,7 @@ from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -52,7 +53,7 @@ def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCond
     members, placed = jobs.members(job), jobs.placed(job)
     pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
     pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
-    completed = list(filter(staleness.has_completed, members))
+    completed = list(filter(has_completed, members))
     scheduled = _progress(cluster, job, [*placed, *completed], pending) or _refused(pending, waiting)
     return GroupReport(
         key=job.key,

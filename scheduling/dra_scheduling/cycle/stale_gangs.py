@@ -7,7 +7,8 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import StaleGang
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.staleness import BELOW_MINIMUM, STALE, grace_of, has_completed, stale_message, stale_parts
+from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.staleness import BELOW_MINIMUM, STALE, grace_of, stale_message, stale_parts
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.pods import Pod

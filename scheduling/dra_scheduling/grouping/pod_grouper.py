@@ -9,7 +9,7 @@ from dra_scheduling.basics.times import duration_of
 from dra_scheduling.grouping.gang_shapes import SHAPES, GangShape, ShapeInput, UngroupableError, annotated_shape
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
-from dra_scheduling.jobs.membership import Grouping, GroupSource, class_name, group_key, membership_of
+from dra_scheduling.jobs.membership import Grouping, GroupSource, class_name, label_group_key, membership_of
 from dra_scheduling.jobs.owner_index import LONGEST_LINEAGE, OwnerIndex
 from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind, default_class, owner_kind
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
@@ -55,6 +55,9 @@ class PodGrouper:
         self._wanted: dict[JobKey, _Wanted] = {}
         self._labelled: dict[JobKey, OwnerReference] = {}
         self._workloads: dict[WorkloadKey, CustomWorkload] = {}
+        self._dependents: dict[WorkloadKey, set[JobKey]] = {}
+        """The groups that were derived from each workload, or found it missing."""
+        self._sources: dict[JobKey, list[WorkloadKey]] = {}
         self._unreadable: dict[WorkloadKey, str] = {}
 
     @property
@@ -88,13 +91,15 @@ class PodGrouper:
         if before == after and problem == self._unreadable.get(name):
             return set()
         namespace = name.key.namespace
-        touched = {key for key in self._wanted if key.namespace == namespace and name in self._lineage(key)}
+        touched = set(self._dependents.get(name, ()))
+        for key in touched:
+            self._link(key)
         if name.kind.grouped_by is GroupedBy.LABELS:
             if before is not None:
-                self._labelled.pop(group_key(namespace, before.reference), None)
+                self._labelled.pop(label_group_key(namespace, before.reference), None)
             if after is not None and OwnerTerms.of(after.metadata).queue:
-                self._labelled[group_key(namespace, after.reference)] = after.reference
-            touched |= {group_key(namespace, one.reference) for one in (before, after) if one is not None}
+                self._labelled[label_group_key(namespace, after.reference)] = after.reference
+            touched |= {label_group_key(namespace, one.reference) for one in (before, after) if one is not None}
         return touched
 
     def workloads(self, kind: OwnerKind) -> list[WorkloadKey]:
@@ -136,6 +141,7 @@ class PodGrouper:
                 self._group_of[key] = membership.job
                 self._wanted.setdefault(membership.job, _Wanted(membership.owner, {})).pods[key] = pod
                 touched.add(membership.job)
+                self._link(membership.job)
         return touched
 
     def _leave(self, pod: ObjectKey) -> set[JobKey]:
@@ -145,7 +151,17 @@ class PodGrouper:
         del self._wanted[key].pods[pod]
         if not self._wanted[key].pods:
             del self._wanted[key]
+            self._link(key)
         return {key}
+
+    def _link(self, key: JobKey) -> None:
+        for name in self._sources.pop(key, ()):
+            self._dependents[name].remove(key)
+            if not self._dependents[name]:
+                del self._dependents[name]
+        for name in dict.fromkeys(self._lineage(key)):
+            self._sources.setdefault(key, []).append(name)
+            self._dependents.setdefault(name, set()).add(key)
 
     def _lineage(self, key: JobKey) -> Iterator[WorkloadKey]:
         """Yield the group's custom workload and those above it; the last one may not be known."""

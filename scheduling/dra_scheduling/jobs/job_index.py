@@ -24,6 +24,11 @@ from dra_scheduling.state.commitments import Commitments
 JobWatcher = Callable[[Sequence[Pod]], object]
 
 
+def has_completed(pod: Pod) -> bool:
+    """Whether the pod has done its work. One that is deleted and exits with 0 has the phase Succeeded, too."""
+    return pod.status.phase == "Succeeded" and not pod.metadata.is_deleting
+
+
 class JobIndex:
     """Groups and their members. The state of members is read from the placements, so it follows an open statement."""
 
@@ -94,7 +99,7 @@ class JobIndex:
 
     def counts(self, job: Job) -> Counter[str]:
         """Return, by leaf, how many members count towards the minimum: those that are placed or have succeeded."""
-        counted = (pod for pod in self.members(job) if self._is_placed(pod) or pod.status.phase == "Succeeded")
+        counted = (pod for pod in self.members(job) if self._is_placed(pod) or has_completed(pod))
         return Counter(self.leaf_of(job, pod) for pod in counted)
 
     def started_at(self, job: Job) -> float:

@@ -79,6 +79,11 @@ def group_key(namespace: str, owner: OwnerReference, suffix: str = "") -> JobKey
     return JobKey(namespace, "-".join(filter(None, parts)))
 
 
+def label_group_key(namespace: str, owner: OwnerReference) -> JobKey:
+    """Return the key of the group that carries an owner's labels. The owner may be KAI's, so the name must differ."""
+    return group_key(namespace, owner, "pods")
+
+
 def subgroup_name(text: str) -> str:
     """Return the name of a role or replica type as a subgroup may be called."""
     return _NOT_IN_NAMES.sub("-", text.lower()).strip("-")
@@ -107,7 +112,7 @@ def _in_gang(pod: Pod, owner: OwnerReference) -> Membership:
 def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
     owner, meta = lineage.subject, pod.metadata
     if owner is not None and lineage.kind.grouped_by is GroupedBy.LABELS:
-        return Membership(group_key(meta.namespace, owner), GroupSource.OPTIONAL, owner)
+        return Membership(label_group_key(meta.namespace, owner), GroupSource.OPTIONAL, owner)
     # Such a group only orders turns and victims within a queue. Pods that name no queue stay as cheap as they were.
     if not terms.queue:
         return None

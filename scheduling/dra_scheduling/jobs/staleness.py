@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from dra_scheduling.jobs.job import Job, MemberGroup
-from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.job_index import JobIndex, has_completed
 from dra_scheduling.model.pods import Pod
 
 DEFAULT_GRACE = 60.0
@@ -17,11 +17,6 @@ def grace_of(job: Job, default: float = DEFAULT_GRACE) -> float:
     """Return for how many seconds the job may run below its minimum, which may be infinite."""
     seconds = default if job.staleness_grace is None else job.staleness_grace
     return math.inf if seconds < 0 else seconds
-
-
-def has_completed(pod: Pod) -> bool:
-    """Whether the pod has done its work. One that is deleted and exits with 0 has the phase Succeeded, too."""
-    return pod.status.phase == "Succeeded" and not pod.metadata.is_deleting
 
 
 def stale_parts(jobs: JobIndex, job: Job, running: Sequence[Pod]) -> dict[str, list[Pod]]:

@@ -1,0 +1,42 @@
+"""A watch of a custom kind, on a server that expires versions and loses the CRD."""
+
+import asyncio
+from collections.abc import AsyncIterator
+
+from dra_kube.api import Json
+from dra_operating.api import ApiInMemory
+from dra_operator.roles.podgroups.workload_watch import PAGE, WorkloadWatch
+from dra_scheduling.grouping.pod_grouper import PodGrouper
+from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+
+(MPI,) = (one for one in WATCHED_OWNERS if one.kind == "MPIJob")
+LIST = f"/apis/kubeflow.org/v1/mpijobs?limit={PAGE}&continue="
+
+
+def workload(name: str) -> Json:
+    return {"metadata": {"name": name, "namespace": "n", "resourceVersion": "9"}}
+
+
+class ExpiringApi(ApiInMemory):
+    """Each watch reports two changes and expires; by then the CRD is gone."""
+
+    async def watch(self, path: str, version: str, *, accept: str = "") -> AsyncIterator[Json]:
+        yield {"type": "ADDED", "object": workload("c") | {"spec": "unreadable"}}
+        yield {"type": "DELETED", "object": workload("a")}
+        self.objects.clear()
+        yield {"type": "ERROR", "object": {"code": 410}}
+
+
+async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
+    api, grouper, seen = ExpiringApi(), PodGrouper(frozenset()), asyncio.Queue[str]()
+    api.put(LIST, {"metadata": {"continue": "more"}, "items": [workload("a")]})
+    api.put(f"{LIST}more", {"metadata": {}, "items": [workload("b")]})
+
+    def note(_: object) -> None:
+        seen.put_nowait("".join(one.key.name for one in grouper.workloads(MPI)))
+
+    task = asyncio.create_task(WorkloadWatch(api, MPI, grouper, note).run())
+    states = [await asyncio.wait_for(seen.get(), 60) for _ in range(6)]
+    task.cancel()
+
+    assert states == ["a", "ab", "abc", "bc", "c", ""]

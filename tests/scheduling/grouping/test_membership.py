@@ -1,0 +1,150 @@
+"""Which job a pod is in, by its owners or by a PodGroup of Kubernetes."""
+
+from itertools import permutations
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_builders.groups import member_of, pod_group
+from dra_builders.shorthand import Json
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, Job
+from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.jobs.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.podgroups import PriorityClass
+from dra_scheduling.model.queues import Queue
+from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read
+
+CASES = yaml.safe_load(Path(__file__).with_name("owners.yaml").read_text())
+VERSIONS = {one.kind: f"{one.group}/v1" for one in OWNER_KINDS} | {kind: api for api, kind in KINDS}
+CLASSES = [
+    PriorityClass(ObjectMeta(name=name), value)
+    for name, value in {"train": 50, "build": 100, "inference": 125, "system-node-critical": 10**9}.items()
+]
+QUEUE = Queue(ObjectMeta(name="q"))
+IN_GROUP = {"schedulingGroup": {"podGroupName": "g"}}
+
+
+def owned(kind: str, owner: str = "", spec: Json | None = None, **metadata: object) -> KubernetesObject:
+    names = {"name": "x", "uid": "u"}
+    owners = [{"apiVersion": VERSIONS.get(owner, "example.com/v1"), "kind": owner, "controller": True, **names}]
+    whole = {**names, "namespace": "default", "ownerReferences": owners if owner else [], **metadata}
+    return read({"apiVersion": VERSIONS[kind], "kind": kind, "metadata": whole, "spec": spec or {}})
+
+
+def cluster_with(*values: KubernetesObject, grouping: Grouping = Grouping.WATCHED) -> Cluster:
+    cluster = Cluster(grouping=grouping)
+    for value in values:
+        cluster.apply(value)
+    return cluster
+
+
+def job_in(cluster: Cluster) -> Job:
+    (pod,) = cluster.placements.pods.values()
+    return cluster.jobs.job_of(pod)
+
+
+def fault_in(cluster: Cluster) -> str:
+    fault = job_in(cluster).fault
+    return fault.message if fault else ""
+
+
+def kubernetes_group(version: str, **spec: object) -> KubernetesObject:
+    metadata, spec = {"name": "g", "namespace": "default"}, {"schedulingPolicy": {"gang": {"minCount": 3}}, **spec}
+    return read({"apiVersion": f"scheduling.k8s.io/{version}", "kind": "PodGroup", "metadata": metadata, "spec": spec})
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_owners_decide_the_job_in_any_order_of_arrival(case: Json) -> None:
+    kinds = list(case["chain"])
+    chain = [
+        owned(kind, owner, case.get("spec"), labels=case["chain"][kind])
+        for kind, owner in zip(kinds, [*kinds[1:], ""], strict=True)
+        if (VERSIONS.get(kind), kind) in KINDS
+    ]
+    for order in permutations([*chain, QUEUE]):
+        cluster = cluster_with(*order[:2], *CLASSES, *order[2:])
+        job = job_in(cluster)
+        assert (
+            f"{job.key.name} {job.queue} {job.priority} {job.fault.reason if job.fault else ''}".strip() == case["job"]
+        )
+        for value in order:
+            cluster.remove(type(value), key_of(value))
+        assert list(cluster.jobs) == []
+
+
+def test_without_queues_a_pod_keeps_its_own_priority() -> None:
+    assert job_in(cluster_with(*CLASSES, owned("Pod", labels={"priorityClassName": "build"}))).priority == 0
+
+
+def test_a_pod_waits_for_its_own_job_and_is_woken_by_it() -> None:
+    pod, woken = owned("Pod", "Job"), list[object]()
+    cluster = cluster_with(pod, owned("Job", uid="an-earlier-one"))
+    cluster.jobs.watchers.append(woken.extend)
+    assert "has not been seen" in fault_in(cluster)
+
+    cluster.apply(owned("Job"))
+
+    assert (fault_in(cluster), woken) == ("", [pod])
+
+
+@pytest.mark.parametrize(("owner", "grouping"), [("Job", Grouping.SNAPSHOT), ("PyTorchJob", Grouping.OFF)])
+def test_a_pod_does_not_wait_for_what_cannot_come(owner: str, grouping: Grouping) -> None:
+    assert fault_in(cluster_with(owned("Pod", owner), grouping=grouping)) == ""
+
+
+def test_owners_in_a_cycle_do_no_harm() -> None:
+    assert fault_in(cluster_with(owned("Pod", "Job"), owned("Job", "CronJob"), owned("CronJob", "Job"))) == ""
+
+
+def test_a_worker_finds_its_leader_worker_set_without_its_leader_pod() -> None:
+    workers = owned("StatefulSet", "Pod", labels={LWS_NAME: "leaders"})
+    leaders = owned("StatefulSet", "LeaderWorkerSet", name="leaders")
+
+    cluster = cluster_with(owned("Pod", "StatefulSet", labels={LWS_GROUP: "3"}), workers, leaders)
+
+    assert "pg-x-u-group-3 does not exist" in fault_in(cluster)
+
+
+@pytest.mark.parametrize(
+    ("version", "mode", "expected"),
+    [
+        ("v1alpha2", "Pod", DisruptionMode.SINGLE),
+        ("v1alpha2", "PodGroup", DisruptionMode.ALL),
+        ("v1beta1", {"single": {}}, DisruptionMode.SINGLE),
+        ("v1beta1", {"all": {}}, DisruptionMode.ALL),
+    ],
+)
+def test_both_versions_of_kubernetes_give_one_form(version: str, mode: object, expected: DisruptionMode) -> None:
+    group = kubernetes_group(
+        version, disruptionMode=mode, priority=9, schedulingConstraints={"topology": [{"key": "r"}]}
+    )
+
+    job = job_in(cluster_with(group, owned("Pod", spec=IN_GROUP, labels={"kai.scheduler/queue": "q"})))
+
+    assert (job.root.minimum, job.root.constraint.required_topology_level) == (3, "r")
+    assert (job.disruption, job.priority, job.queue) == (expected, 9, "q")
+
+
+@pytest.mark.parametrize("spec", [{"schedulingPolicy": {"future": {}}}, {"parentCompositePodGroupName": "c"}])
+def test_a_group_of_kubernetes_that_cannot_be_honoured_holds_its_pods(spec: Json) -> None:
+    assert "is invalid" in fault_in(cluster_with(kubernetes_group("v1beta1", **spec), owned("Pod", spec=IN_GROUP)))
+
+
+def test_an_unknown_version_is_refused_by_name() -> None:
+    with pytest.raises(InvalidObjectError, match="v9 is not supported"):
+        kubernetes_group("v9")
+
+
+def test_our_group_wins_over_that_of_kubernetes() -> None:
+    pod = owned("Pod", spec=IN_GROUP, **member_of("g"))
+
+    assert job_in(cluster_with(kubernetes_group("v1beta1"), read(pod_group("g", {})), pod)).key.kind == POD_GROUP
+
+
+def test_a_group_of_another_namespace_cannot_be_joined() -> None:
+    cluster = cluster_with(read(pod_group("g", {"namespace": "other"})), owned("Pod", **member_of("g")))
+
+    assert fault_in(cluster) == "PodGroup default/g does not exist"

@@ -1,0 +1,50 @@
+"""When the loop evicts a gang that runs below its minimum."""
+
+from pathlib import Path
+
+import msgspec
+import pytest
+import yaml
+
+from dra_builders.shorthand import Json
+from dra_cases.gang_worlds import objects
+from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+
+CASES = yaml.safe_load(Path(__file__).with_name("stale.yaml").read_text())
+RESUMED_AT = 40
+
+
+def event(case: Json, name: str, what: str) -> ObjectChanged | ObjectRemoved:
+    phase = {"gone": "Running", "stopped": "Succeeded"}.get(what, what)
+    said = {"group": f"g/{case['pods'][name]}", "runs": "n", "deleting": what == "stopped", "status": {"phase": phase}}
+    said["spec"] = {"schedulerName": case.get("scheduler", "dra-scheduler")}
+    (pod,) = (one for one in objects({"pods": {name: said}}) if isinstance(one, Pod))
+    return ObjectRemoved(pod) if what == "gone" else ObjectChanged(pod)
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_stale_gang_is_evicted_after_its_grace_period(case: Json) -> None:
+    settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(case.get("mode", "on"))))
+    loop, evicted = Scheduler(settings), {}
+    rest = list(objects({"nodes": {"n": {}}, "groups": {"g": case["group"]}}))
+    for first in (*(event(case, name, "Running") for name in case["pods"]), *map(ObjectChanged, rest)):
+        loop.observe(first, 0)
+    loop.observe(LeadershipChanged(is_leading=True), 0)
+
+    for now in range(200):
+        if now == RESUMED_AT:
+            state = msgspec.json.decode(msgspec.json.encode(loop.state), type=SchedulerState)
+            loop = Scheduler(settings, objects=[*rest, *loop.cluster.placements.pods.values()], state=state)
+        for name, what in case.get("then", {}).get(now, {}).items():
+            loop.observe(event(case, name, what), now)
+        due = loop.next_time()
+        for gang in loop.decide(now).stale if due is not None and due <= now else ():
+            evicted[now] = " ".join(pod.key.name for pod in gang.pods)
+            for pod in () if case.get("stay") else gang.pods:
+                loop.observe(ObjectRemoved(pod), now)
+
+    assert (evicted, loop.next_time()) == (case["evicted"], None)
