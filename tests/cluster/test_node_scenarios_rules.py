@@ -5,6 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from dra_builders import manifests
+from dra_builders.groups import member_of, pod_group, topology
 from dra_builders.pod_terms import pod_affinity, spread_constraint
 from dra_cluster.machines import POOLS, TYPES
 from dra_cluster.scene import Scene
@@ -118,3 +119,26 @@ def test_replicas_that_spread_by_zone_and_keep_apart_get_one_node_each(scene: Sc
 
     assert sorted(nodes) == scene.nodes()
     assert sorted(scene.api.get(NODES, node)["metadata"]["labels"][ZONE] for node in nodes) == ["a", "a", "b", "b"]
+
+
+def test_a_gang_gets_all_its_nodes_in_one_zone_or_none(scene: Scene) -> None:
+    scene.open_pool(limits={scene.driver("gpu"): "2"})
+    name, levels = scene.machine("gpus", scene.group("gpu", 1)), scene.world.named("zones")
+    scene.api.patch(
+        path_of(TYPES, name), {"spec": {"offerings": [{"zone": "a", "price": "1"}, {"zone": "b", "price": "2"}]}}
+    )
+    scene.world.create({**topology(levels, {"levels": [ZONE]}), "metadata": {"name": levels}})
+    scene.world.create({**pod_group("g", {"min": 3, "topology": levels, "required": ZONE}), "metadata": {"name": "g"}})
+    scene.world.create(manifests.template("gpus", scene.wants("gpu")))
+    selectors: dict[str, Json] = {"first": {}, "second": {}, "third": {ZONE: "b"}}
+    for pod, selector in selectors.items():
+        body = manifests.pod(pod, manifests.from_template("devices", "gpus"), nodeSelector=selector)
+        scene.world.create({**body, "metadata": {"name": pod, **member_of("g")}})
+    scene.world.pending("third", "gets nodes for its whole minimum or none")
+    assert scene.nodes() == []
+
+    scene.api.patch(path_of(POOLS, scene.pool), {"spec": {"limits": {scene.driver("gpu"): "9"}}})
+    nodes = scene.runs(*selectors)
+
+    assert sorted(nodes) == sorted(scene.nodes())
+    assert [scene.api.get(NODES, node)["metadata"]["labels"][ZONE] for node in nodes] == ["b"] * 3

@@ -5,6 +5,7 @@ import msgspec
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_repeated_hints
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.state.assignments import Nominated, OutOfBudget, Unschedulable
@@ -38,6 +39,12 @@ def nominated_behind_others(pod: Pod, node: str) -> Nominated:
     message = f"waits for node {node}, which takes it once planned pods are bound and terminating pods are gone"
     wake = _events_for(pod) | ClusterEvent.NODE | ClusterEvent.DOMAINS | ClusterEvent.SLICES | ClusterEvent.VOLUMES
     return Nominated(pod=pod, message=message, reasons=(_reason(message),), wake=wake, node=node)
+
+
+def nominated_with_gang(pod: Pod, node: str, gang: JobKey) -> Nominated:
+    """Return the message for a member that has room on a node, while others of its gang wait for theirs."""
+    message = f"waits until all nodes planned for {gang} are ready"
+    return msgspec.structs.replace(nominated_behind_others(pod, node), message=message, reasons=(_reason(message),))
 
 
 def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:

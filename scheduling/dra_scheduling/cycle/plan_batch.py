@@ -109,6 +109,11 @@ class PlanBatch:
         """Whether no pod is gathered; some may be postponed."""
         return not self._gathered
 
+    @property
+    def refusals(self) -> dict[str, PlanRefused]:
+        """What refused each pod, gathered or postponed."""
+        return {**self._postponed, **self._gathered}
+
     def take(self, now: float) -> tuple[str, ...]:
         """Return the pods of the next plan, the most important first. What is left is due at once."""
         ordered = sorted(self._gathered, key=lambda uid: self._gathered[uid].pod.rank)[: self._settings.most_pods]

@@ -15,12 +15,14 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
+from dra_scheduling.cycle.gang_batches import with_whole_gangs
 from dra_scheduling.cycle.messages import (
     combine,
     is_tied_to_plan,
     nominated_behind_others,
     nominated_to_node,
     nominated_to_nodeclaim,
+    nominated_with_gang,
     plan_failed,
     plan_only,
 )
@@ -46,6 +48,7 @@ from dra_scheduling.provisioning import (
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
 from dra_scheduling.provisioning.provisioning_result import unplaced
+from dra_scheduling.provisioning.waiting_gangs import gang_of
 from dra_scheduling.state.assignments import Nominated, Outcome, Unschedulable
 from dra_scheduling.wire import KubernetesObject
 
@@ -239,8 +242,10 @@ class Provisioner:
 
         Pods that wait for others to leave a node are among them again: no object says that they are to have it.
         """
+        refusals = self._batch.refusals
         together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node, *self.planned.on_nodes()))
-        taken = tuple(together)[: self._settings.most_pods]
+        first = {uid: refusals.get(uid) for uid in tuple(together)[: self._settings.most_pods]}
+        taken = with_whole_gangs(self._cluster, self._batch, first, self._tracker.arriving, now)
         for uid in taken:
             self._waiting_for_node.pop(uid, None)
             self._batch.drop_postponed(uid)
@@ -354,6 +359,10 @@ class Provisioner:
             return nominated_to_nodeclaim(nomination.pod, claim)
         uid = nomination.pod.metadata.uid
         self._waiting_for_node[uid] = None
+        if gang := gang_of(self._cluster, nomination.pod):
+            self._refusals.drop(uid)
+            self._batch.postpone(uid, now + TIED_SECONDS, refused)
+            return nominated_with_gang(nomination.pod, nomination.node, gang.key)
         if refused.wake & ClusterEvent.DOMAINS:
             self._batch.postpone(uid, now + TIED_SECONDS, refused)
             return nominated_behind_others(nomination.pod, nomination.node)

@@ -8,7 +8,7 @@ from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
 from dra_scheduling.disruption.disruption_view import DisruptionView
-from dra_scheduling.disruption.protection import is_protected, pod_protection
+from dra_scheduling.disruption.protection import gang_protection, is_protected, pod_protection
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
@@ -16,6 +16,7 @@ from dra_scheduling.model.nodeclaims import NEVER, NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT, INITIALIZED, is_own
+from dra_scheduling.provisioning.waiting_gangs import awaits_nodes, gang_of
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PRIORITY_SCALE = 2.0**25
@@ -23,6 +24,7 @@ COST_SCALE = 2.0**27
 MOST_COST = 10.0
 SPOT = "spot"
 WHEN_EMPTY = "WhenEmpty"
+INCOMPLETE_GANG_SECONDS = 600.0
 SETTLING_SECONDS = 15.0
 """So long after a pod came or went nothing is consolidated, whatever the pool says: its successor may be on its way."""
 
@@ -108,7 +110,8 @@ def consolidate_after(pool: NodePool) -> float | None:
 
 def cannot_be_moved(view: DisruptionView, node: str, now: float) -> str:
     """Return in words what forbids to evict the pods of a node now, empty if nothing does."""
-    return pod_protection(view.pods_on(node), view.moving_from(node), view.cluster.budgets, now)
+    cluster, moved = view.cluster, view.moving_from(node)
+    return pod_protection(view.pods_on(node), moved, cluster.budgets, now) or gang_protection(cluster.jobs, moved)
 
 
 def is_being_bound_to(view: DisruptionView, node: str) -> bool:
@@ -155,7 +158,7 @@ def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: floa
         moved=moved,
         price=view.prices.of(node.metadata.labels),
         cost=sum(map(_cost_of, moved)) * _lifetime_left(claim, now),
-        protection=pod_protection(pods, moved, view.cluster.budgets, now),
+        protection=cannot_be_moved(view, node.name, now),
         quiet_since=max([*times, *map(seconds_of, known), activity.changed.get(node.name, 0.0)]),
         watched_since=activity.since,
     )
@@ -169,13 +172,23 @@ def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -
         return "a pod is being bound to it"
     for nominee in nominees_of(claim):
         pod = view.cluster.pod(nominee.key)
-        if pod is not None and pod.metadata.uid == nominee.uid and view.cluster.is_pending(pod):
+        if pod is not None and pod.metadata.uid == nominee.uid and _waits_for(view.cluster, pod, claim, now):
             return f"pod {pod.key} is nominated to it"
     if still_replaced(view.cluster, claim):
         return "it replaces a node that is not gone yet"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
     return view.held_by_others(node.name)
+
+
+def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool:
+    """Whether a nominated pod still keeps its node. A gang that cannot get its other nodes does so only for a while."""
+    if not cluster.is_pending(pod):
+        return False
+    gang, initialized = gang_of(cluster, pod), claim.condition(INITIALIZED)
+    if gang is None or initialized is None:
+        return True
+    return now < seconds_of(initialized.last_transition_time) + INCOMPLETE_GANG_SECONDS or awaits_nodes(cluster, gang)
 
 
 def _cost_of(pod: Pod) -> float:

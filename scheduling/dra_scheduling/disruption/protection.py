@@ -1,8 +1,10 @@
-"""What keeps pods where they are: `karpenter.sh/do-not-disrupt`, and PodDisruptionBudgets without anything left."""
+"""What keeps pods where they are: `karpenter.sh/do-not-disrupt`, exhausted PodDisruptionBudgets, and gangs."""
 
 from collections.abc import Iterable, Mapping
 
 from dra_scheduling.basics.times import duration_of, seconds_of
+from dra_scheduling.jobs.job import DisruptionMode
+from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
@@ -34,6 +36,18 @@ def pod_protection(
         for one in found:
             if one.status.disruptions_allowed <= 0:
                 return f"PodDisruptionBudget {one.key} allows no eviction of pod {pod.key}"
+    return ""
+
+
+def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
+    """Return in words which gang an eviction of these pods would break, empty if none.
+
+    Surplus members count too: several nodes may go at once, and a simulation does not keep a gang in its domain.
+    """
+    for pod in moved:
+        job = jobs.group_of(pod)
+        if job is not None and (job.is_gang or job.disruption is DisruptionMode.ALL):
+            return f"pod {pod.key} is a member of a running gang, {job.key}"
     return ""
 
 

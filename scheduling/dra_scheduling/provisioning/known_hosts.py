@@ -2,6 +2,7 @@
 
 from collections.abc import Hashable
 from functools import partial
+from itertools import product
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
@@ -44,6 +45,14 @@ class KnownHosts:
                 if host.spec.origin in {Origin.SETTING_UP, Origin.PLANNED}:
                     tried.refusals[number, RefusalSource(host.spec.origin.value)] = placement
             tried.next_host[number, is_plain] = len(hosts)
+        return None
+
+    def named(self, name: str, asked: PendingPod) -> tuple[PlannedNode, HostPlacement] | None:
+        """Return the host of that name, if it takes any variant of the pod."""
+        self._hosts.replay_for(asked)
+        for host, variant in product((one for one in self._hosts.all if one.spec.name == name), asked.variants):
+            if isinstance(found := self._consider(host, asked, variant, self._hosts.context), HostPlacement):
+                return host, found
         return None
 
     def _first_open(self, asked: PendingPod, variant: Variant) -> int:

@@ -23,6 +23,7 @@ from dra_scheduling.provisioning.hosts import there
 from dra_scheduling.provisioning.in_flight_nodeclaims import as_promised, unused_nodes_for
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
+from dra_scheduling.provisioning.waiting_gangs import gang_of
 from dra_scheduling.state.node_state import NodeState
 
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES
@@ -39,7 +40,8 @@ def would_repeat_failure(cluster: Cluster, asked: PendingPod, context: PlanConte
         promised = as_promised(cluster, claim)
         if promised is None or answer_of(promised, asked, context) is not None:
             continue
-        if context.topology.terms and answer_of(there(cluster.nodes[node.name]), asked, context) is None:
+        waits_for_others = context.topology.terms or gang_of(cluster, asked.pod)
+        if waits_for_others and answer_of(there(cluster.nodes[node.name]), asked, context) is None:
             # The node takes the pod once other planned pods are bound.
             continue
         kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "its type")

@@ -1,6 +1,7 @@
 """A pod that is to be planned for: its pod class, its variants, and its claims as the allocator wants them."""
 
 from collections.abc import Hashable
+from copy import copy
 
 import msgspec
 from msgspec.structs import replace
@@ -9,6 +10,7 @@ from dra_scheduling.allocation.claim_validation import Called
 from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, resolve
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.requirements import on_new_nodes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.devices.ledger import special_holder
@@ -26,6 +28,7 @@ from dra_scheduling.model.claims import (
     ResourceClaimStatus,
 )
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, variants
 from dra_scheduling.provisioning.preferred_terms import preferred_terms
@@ -45,6 +48,7 @@ class PendingPod:
         "_features",
         "_group",
         "checks",
+        "confinement",
         "domains",
         "has_storage",
         "plain_checks",
@@ -78,8 +82,9 @@ class PendingPod:
         """The rules to ask whatever the labels and the machine are; `plain_checks` are those to ask of plain hosts."""
         self.plain_checks = tuple(one for one in self.checks if one.rule.minds_plain_hosts)
         # Claims that somebody made by hand may be shared, and where the devices of one are binds its other pods.
-        own = tuple(item.claim.key for item in resolved.claims if item.claim.metadata.controller is None)
+        own = tuple(item.claim.key for item in resolved.claims if _is_shared(item.claim))
         self._group = (pod_class, own, payer)
+        self.confinement: NodeSelectorTerm | None = None
         self.has_storage = pod.has_storage
         self._content: tuple[bytes, ...] | None = None
         self._classes = classes
@@ -89,7 +94,8 @@ class PendingPod:
     @property
     def group(self) -> Hashable:
         """What it has in common with the pods that get the same answers. A shared volume ties it to the other users."""
-        return (self._group, self.pod_class.view.volumes.shared_claims(self.pod)) if self.has_storage else self._group
+        own = self._group if self.confinement is None else (self._group, self.confinement)
+        return (own, self.pod_class.view.volumes.shared_claims(self.pod)) if self.has_storage else own
 
     @property
     def content(self) -> tuple[bytes, ...]:
@@ -103,12 +109,21 @@ class PendingPod:
     @property
     def shared_claims(self) -> tuple[ObjectKey, ...]:
         """The claims without devices that other pods may name, too."""
-        return tuple(item.claim.key for item in self.resolved.unallocated if item.claim.metadata.controller is None)
+        return tuple(item.claim.key for item in self.resolved.unallocated if _is_shared(item.claim))
 
     @property
     def known_keys(self) -> tuple[ObjectKey, ...]:
         """The claims of the pod, those included that it would get for extended resources where it was asked so far."""
         return tuple({claim.key: None for one in self._claims.values() for claim in one.claims})
+
+    def confined(self, term: NodeSelectorTerm) -> "PendingPod":
+        """Return the pod with one more term that its node must meet."""
+        if not term.match_expressions:
+            return self
+        found, more = copy(self), on_new_nodes(term) or ()
+        found.variants = tuple(replace(one.within(more), terms=(*one.terms, term)) for one in self.variants)
+        found.confinement = term
+        return found
 
     def claims(self, need: ExtendedNeed) -> PodClaims | None:
         """Return the pod's claims where its extended resources are served like this, None if there are none."""
@@ -134,6 +149,11 @@ class PendingPod:
         """Return the claims that get devices where the extended resources are served like this."""
         claims = self.claims(need)
         return () if claims is None else tuple(claim.key for claim in claims.claims)
+
+
+def _is_shared(claim: ResourceClaim) -> bool:
+    owner = claim.metadata.controller
+    return owner is None or owner.kind != "Pod"
 
 
 def _special_of(pod: Pod, special: SpecialClaim) -> ResourceClaim:

@@ -23,6 +23,8 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.existing_nodes import ExistingNodes
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.provisioning.gang_domains import NEW_HOST, Confinement
+from dra_scheduling.provisioning.gang_plan import NOT_ON_ONE_NODE, GangPlan
 from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
@@ -47,6 +49,7 @@ from dra_scheduling.provisioning.provisioning_result import (
     unplaced,
     unusable_pools,
 )
+from dra_scheduling.provisioning.waiting_gangs import early_members, gang_of, in_turns
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 
 NO_NODE_POOL = Refusal(
@@ -158,15 +161,20 @@ class Planner:
                 refused.append(unplaced(pod, (found,)))
             else:
                 asked.append(found)
-        self._hosts.watch(asked)
-        waits = {one: why for one in asked if (why := self._waits(one)) is not None}
+        early = early_members(self._cluster, self._situation.in_flight, asked)
+        self._hosts.watch([*asked, *early])
+        for member, node in early.items():
+            self._existing.take_on(node, member)
+        waits = {
+            one: why for one in asked if not gang_of(self._cluster, one.pod) and (why := self._waits(one)) is not None
+        }
         refused += [unplaced(one.pod, (why,)) for one, why in waits.items()]
         left = sorted((one for one in asked if one not in waits), key=planning_order)
         self._least = _least_of(left)
         verdicts: Verdicts = {}
         effort = self._hosts.context.effort
         before = effort.steps
-        for _ in self._place_in_steps(left, verdicts):
+        for _ in self._place_jobs(left, verdicts):
             yield max(effort.steps - before, 1)
             before = effort.steps
         nominations += [one for one in verdicts.values() if isinstance(one, Nomination)]
@@ -213,6 +221,37 @@ class Planner:
         for _ in self._place_in_steps(pods, verdicts):
             pass
         return verdicts
+
+    def _place_jobs(self, pods: Sequence[PendingPod], verdicts: Verdicts) -> Iterator[None]:
+        for job, members in in_turns(self._cluster, pods):
+            if job is None:
+                yield from self._place_in_steps(members, verdicts)
+            else:
+                verdicts.update(GangPlan(self._cluster, self._hosts, self._place_member, job, members).run())
+                yield
+
+    def _place_member(self, member: PendingPod, where: Confinement) -> Verdict:
+        """Plan a member of a gang. Existing nodes are asked too, since they only refused the gang as a whole."""
+        asked = within_limits(self._cluster, member, self._situation.replanning)
+        if isinstance(asked, Refusal):
+            return (asked,)
+        asked, self._hosts.context.effort.of_pod = asked.confined(where.term), 0
+        if refusal := self._topology.undecided(asked) or self._waits(asked):
+            return (refusal,)
+        if where.host is not None:
+            return self._on_one_host(asked, where.host)
+        made = (self._existing.take_on(state.node.name, asked) for _, state in self._cluster.nodes_made_for(asked.pod))
+        host = next(filter(None, made), None) or self._existing.take(asked)
+        return Nomination(pod=asked.pod, node=host.spec.name) if host else self._on_any_host(asked)
+
+    def _on_one_host(self, asked: PendingPod, name: str) -> Verdict:
+        if name == NEW_HOST:
+            tried = TriedHosts()
+            new = (self._on_new_host(asked, number, variant, tried) for number, variant in enumerate(asked.variants))
+            return next(filter(None, new), None) or tried.merge() or (NO_NODE_POOL,)
+        if found := self._known.named(name, asked):
+            return self._take(asked, *found)
+        return Nomination(pod=asked.pod, node=name) if self._existing.take_on(name, asked) else (NOT_ON_ONE_NODE,)
 
     def _place_in_steps(self, pods: Sequence[PendingPod], verdicts: Verdicts) -> Iterator[None]:
         if not self._topology.terms:

@@ -19,6 +19,7 @@ OF_CLUSTER = {
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",
     "Queue": "scheduling.run.ai/v2/queues",
     "QueueUsage": "dra-scheduler.dev/v1alpha1/queueusages",
+    "Topology": "kai.scheduler/v1alpha1/topologies",
     "RuntimeClass": "node.k8s.io/v1/runtimeclasses",
     "PersistentVolume": VOLUMES,
     "StorageClass": "storage.k8s.io/v1/storageclasses",

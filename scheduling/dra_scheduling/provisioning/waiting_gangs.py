@@ -1,0 +1,65 @@
+"""Gangs that wait for new nodes. All of this follows from the NodeClaims, and so survives a restart."""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.inventory import nominees_of
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+
+
+def gang_of(cluster: Cluster, pod: Pod) -> Job | None:
+    """Return the pod's job if that is a gang."""
+    job = cluster.jobs.group_of(pod)
+    return job if job is not None and job.is_gang else None
+
+
+def gangs_of(cluster: Cluster, pods: Iterable[Pod]) -> Iterable[Job]:
+    """Return the gangs of these pods, each once."""
+    return {job.key: job for pod in pods if (job := gang_of(cluster, pod))}.values()
+
+
+def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
+    """Return the members that wait for a place."""
+    return list(filter(cluster.is_pending, cluster.jobs.members(job)))
+
+
+def awaits_nodes(cluster: Cluster, job: Job) -> bool:
+    """Whether a NodeClaim for one of the gang's members is in flight."""
+    return any(keeper_of(cluster, pod) for pod in pending_members(cluster, job))
+
+
+def early_members(
+    cluster: Cluster, in_flight: Iterable[NodeClaim], planned: Iterable[PendingPod]
+) -> dict[PendingPod, str]:
+    """Return the members outside of a plan whose node is up while their gang awaits others, with that node."""
+    nominees = (cluster.pod(one.key) for claim in in_flight for one in nominees_of(claim))
+    known, found = {one.pod.key for one in planned}, {}
+    for job in gangs_of(cluster, filter(None, nominees)):
+        for pod in pending_members(cluster, job):
+            nodes = [state.node.name for _, state in cluster.nodes_made_for(pod)]
+            is_early = nodes and pod.key not in known and keeper_of(cluster, pod) is None
+            if is_early and isinstance(asked := ask(cluster, pod), PendingPod):
+                found[asked] = nodes[-1]
+    return found
+
+
+def in_turns(cluster: Cluster, pods: Sequence[PendingPod]) -> Iterator[tuple[Job | None, list[PendingPod]]]:
+    """Yield gangs with their members, and between them the other pods, by priority.
+
+    Within a priority gangs come first, and of these the ones that have NodeClaims: they count on existing room.
+    """
+    members: dict[JobKey | None, list[PendingPod]] = {None: []}
+    for asked in pods:
+        job = gang_of(cluster, asked.pod)
+        members.setdefault(job.key if job else None, []).append(asked)
+    lone, gangs = members[None], gangs_of(cluster, (one.pod for one in pods))
+    for job in sorted(gangs, key=lambda job: (-job.priority, not awaits_nodes(cluster, job), job.rank)):
+        if earlier := [one for one in lone if one.pod.spec.priority > job.priority]:
+            yield None, earlier
+            lone = [one for one in lone if one.pod.spec.priority <= job.priority]
+        yield job, members[job.key]
+    yield None, lone

@@ -1,0 +1,42 @@
+"""The nodes of running gangs stay, and those of a gang that cannot start do not stay for ever."""
+
+import pytest
+
+from dra_builders.groups import pod_group
+from dra_cases.fleet import BORN, NOW, Fleet
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption import DisruptionView, Ineligible
+from dra_scheduling.disruption.candidates import INCOMPLETE_GANG_SECONDS, Candidate, NodeActivity, survey
+from dra_scheduling.inventory.nominations import NOMINATED_PODS
+
+MEMBER = {"pod-group-name": "g"}
+
+
+@pytest.mark.parametrize(
+    ("minimum", "protection"), [(1, ""), (2, "pod default/one is a member of a running gang, PodGroup default/g")]
+)
+def test_only_a_gang_protects_its_nodes(minimum: int, protection: str) -> None:
+    fleet = Fleet()
+    fleet.show(pod_group("g", {"min": minimum}))
+    fleet.node("a")
+    for name in ("one", "two"):
+        fleet.pod(name, "a", notes=MEMBER)
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(NOW), NodeActivity())
+
+    assert isinstance(found, Candidate)
+    assert found.protection == protection
+
+
+@pytest.mark.parametrize(
+    ("age", "kind"), [(INCOMPLETE_GANG_SECONDS - 1, Ineligible), (INCOMPLETE_GANG_SECONDS, Candidate)]
+)
+def test_a_gang_without_its_other_nodes_keeps_an_empty_one_for_a_while(age: float, kind: type) -> None:
+    fleet = Fleet()
+    fleet.show(pod_group("g", {"min": 2}))
+    fleet.node("a", notes={NOMINATED_PODS: '["default/one/uid-one"]'})
+    fleet.pod("one", notes=MEMBER)
+
+    (found,) = survey(DisruptionView(fleet.cluster), seconds_of(BORN) + age, NodeActivity())
+
+    assert isinstance(found, kind)

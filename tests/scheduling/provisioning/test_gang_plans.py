@@ -1,0 +1,134 @@
+"""Gangs that no node takes, in the loop: what is launched for them, and when they are bound."""
+
+from pathlib import Path
+
+import pytest
+import yaml
+from msgspec.structs import replace
+
+from dra_builders.shorthand import Json
+from dra_builders.worlds import SHORT, standard_classes
+from dra_cases.charged_worlds import gpu_resource
+from dra_cases.turns import NOW, Play
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.events import LeadershipChanged, NodeClaimWrite, ObjectChanged, WriteResult
+from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.wire import KubernetesObject, read
+
+BASE, LISTED = yaml.safe_load_all(Path(__file__).with_name("gangs").joinpath("plans.yaml").read_text())
+CASES = {case["name"]: case for case in LISTED}
+
+
+class Server(Cluster):
+    """The objects of a `Play`, each shown to a scheduler as well."""
+
+    def __init__(self, world: Json, most_pods: int = 2) -> None:
+        super().__init__()
+        self.now = seconds_of(NOW)
+        self.seen: list[KubernetesObject] = list(map(read, standard_classes()))
+        self.made: dict[str, NodeClaim] = {}
+        self.bound: dict[str, str] = {}
+        self.told: dict[str, str] = {}
+        self.settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
+        self.restart()
+        self.play = Play()
+        self.play.cluster = self
+        self.play.add(BASE | world)
+        self.wait()
+
+    def restart(self) -> None:
+        self.loop = Scheduler(self.settings)
+        for event in (*map(ObjectChanged, self.seen), LeadershipChanged(is_leading=True)):
+            self.loop.observe(event, self.now)
+
+    def apply(self, value: KubernetesObject) -> ClusterEvent:
+        self.seen.append(value)
+        self.loop.observe(ObjectChanged(value), self.now)
+        return super().apply(value)
+
+    def wait(self) -> None:
+        for _ in range(30):
+            self.now += 1
+            decided = self.loop.decide(self.now)
+            self.told |= {one.pod.metadata.name: one.message for one in decided.conditions}
+            self.bound |= {one.pod.metadata.name: one.node for group in decided.bind_groups for one in group.members}
+            for order in decided.node_claims:
+                self.made[order.claim.name] = order.claim
+                self.apply(order.claim)
+                self.loop.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self.now)
+
+    def launch(self, claim: NodeClaim) -> None:
+        labels = {one.key: one.values[0] for one in claim.spec.requirements if one.operator == "In"}
+        self.apply(replace(claim, metadata=replace(claim.metadata, labels=claim.metadata.labels | labels)))
+        self.play.launch(
+            claim.name,
+            {
+                "type": labels[SHORT["type"]],
+                "node": f"node-{claim.name}",
+                "ready": True,
+                "zone": labels.get(SHORT["zone"], "z1"),
+            },
+        )
+        self.wait()
+
+    @property
+    def launched(self) -> list[str]:
+        required = ({one.key: one.values for one in claim.spec.requirements} for claim in self.made.values())
+        return sorted(
+            " ".join((one[SHORT["type"]][0], *one.get(SHORT["zone"], ()), *one.get("rack", ()))) for one in required
+        )
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_gang_gets_the_nodes_that_the_case_says_and_runs_on_them(case: Json) -> None:
+    server = Server(case)
+    assert server.launched == case["makes"], server.told
+    assert case.get("says", "") in " ".join(server.told.values())
+
+    for claim in list(server.made.values()):
+        server.launch(claim)
+
+    assert (len(server.bound), server.launched) == (case.get("bound", 0), case["makes"]), server.told
+
+
+def test_members_wait_for_the_last_node_also_after_a_restart() -> None:
+    server = Server({})
+    first, second, last = server.made.values()
+
+    server.launch(first)
+    server.restart()
+    server.launch(second)
+    assert (server.bound, len(server.made)) == ({}, 3)
+    assert server.told["p-00"] == "waits until all nodes planned for PodGroup default/g are ready"
+    server.launch(last)
+
+    assert len(set(server.bound.values())) == len(server.made) == 3
+
+
+def test_a_failed_launch_is_replaced_in_the_domain_of_the_others() -> None:
+    server = Server({})
+    first, _, failed = server.made.values()
+    server.launch(first)
+    server.play.add({"types": {"cheap": {"devices": {"a": 1}, "zones": ["z1"], "price": 0.1}}})
+
+    server.apply(replace(failed, status=NodeClaimStatus(conditions=(Condition(type="Launched", status="False"),))))
+    server.wait()
+
+    assert server.launched == ["one z2"] * 4
+
+
+def test_room_that_is_taken_while_the_gang_waits_is_replaced() -> None:
+    server = Server({})
+    first, *_ = server.made.values()
+    server.launch(first)
+
+    server.play.add({"pods": {"other": {"wants": ["r"]}}})
+    server.wait()
+
+    assert (list(server.bound), server.launched) == (["other"], ["one z2"] * 4)
