@@ -21,7 +21,7 @@ def test_a_case_is_charged_as_it_says(case: Json) -> None:
     for queue, amount in case.get("requested", {}).items():
         assert gpus(cluster.charges.requested(queue)) == amount
 
-    outcomes = {one.pod.metadata.name: one for one in schedule(cluster, cluster.pending()).outcomes}
+    outcomes = {pod.metadata.name: schedule(cluster, [pod]).outcomes[0] for pod in cluster.pending()}
 
     for name, end in case.get("ends", {}).items():
         outcome = outcomes[name]

@@ -44,8 +44,9 @@ class Server(Cluster):
 
     def restart(self) -> None:
         self.loop = Scheduler(self.settings)
-        for event in (*map(ObjectChanged, self.seen), LeadershipChanged(is_leading=True)):
-            self.loop.observe(event, self.now)
+        for value in self.seen:
+            self.loop.observe(ObjectChanged(value), self.now)
+        self.loop.observe(LeadershipChanged(is_leading=True), self.now)
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
         self.seen.append(value)

@@ -9,7 +9,7 @@ from dra_scheduling.wire import KubernetesObject, read
 
 GPU_NAME = "example.com/gpu"
 BASE: Json = {
-    "classes": merged(CLASSES, {"a": {"extendedResourceName": GPU_NAME}}),
+    "classes": merged(dict(CLASSES), {"a": {"extendedResourceName": GPU_NAME}}),
     "nodes": {"n": {}},
     "pools": {"default": {}},
     "slices": [{"node": "n", "devices": ["d0", "d1", "d2", "d3"]}],
