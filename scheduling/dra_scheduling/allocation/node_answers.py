@@ -27,6 +27,9 @@ class NodeAnswers:
 
     def refresh(self, changes: ChangeLog) -> None:
         """Forget what may not be true any more; to be called before anything is asked for or kept."""
+        for node in changes.before_trial(self._cursor):
+            self._drop(node)
+            self._cursor += 1
         changed = changes.since(self._cursor)
         self._journal = changes.journal
         if self._journal.is_kept:

@@ -118,6 +118,9 @@ class Ranking:
 
     def refresh(self, nodes: Collection[str], changes: ChangeLog, evaluate: Evaluate) -> None:
         """Look again at nodes that changed since the last refresh or were put off then; `nodes` are all there are."""
+        if earlier := changes.before_trial(self._cursor):
+            self._postponed.update(earlier)
+            self._cursor += len(earlier)
         changed = changes.since(self._cursor)
         if self._only is not None:
             self._node_count, nodes = len(nodes), self._only.names

@@ -120,6 +120,16 @@ class ChangeLog:
         """Take note that the statement is over."""
         self._start = None
 
+    def before_trial(self, cursor: int) -> list[str]:
+        """Return the entries from the cursor up to the open statement.
+
+        A reader takes these in for good. If a rollback brought them back, one that only looks during trials would
+        read more each time.
+        """
+        if self._start is None or cursor < self._oldest:
+            return []
+        return self._entries[cursor - self._base : self._start.end - self._base]
+
     def mark(self) -> LogMark:
         """Return the present as a point to come back to."""
         return LogMark(self.end, self._oldest, self.shared_takes, self.upheavals)
