@@ -41,7 +41,7 @@ def test_claims_are_checked_with_the_same_features() -> None:
     ("gates", "problem"),
     [
         ("DRAMagic=true", "unknown feature gate DRAMagic"),
-        ("DRAWorkloadResourceClaims=true", "feature gate DRAWorkloadResourceClaims is always off"),
+        ("DRAFractionalCapacityRange=false", "feature gate DRAFractionalCapacityRange is always on"),
         ("DRAAdminAccess", "expected a comma list of GATE=true"),
     ],
 )

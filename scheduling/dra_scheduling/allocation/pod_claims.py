@@ -5,6 +5,7 @@ from collections.abc import Callable, Collection, Iterable
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim
 from dra_scheduling.model.fractions import fraction_problem
 from dra_scheduling.model.ids import ObjectKey
@@ -41,24 +42,30 @@ class ResolvedClaims(msgspec.Struct, frozen=True):
 
 
 def resolve(
-    pod: Pod, claim_of: ClaimLookup, allocation_of: AllocationLookup, consumers_of: ConsumerLookup
+    pod: Pod,
+    claim_of: ClaimLookup,
+    allocation_of: AllocationLookup,
+    consumers_of: ConsumerLookup,
+    group: Job | None = None,
 ) -> ResolvedClaims | Refusal:
     """Return the pod's claims, or the first reason to wait; the reason holds on every node.
 
     `allocation_of` and `consumers_of` (pod uids) tell what unfinished BindRequests and plans give to a claim: an
-    allocation on its way counts like a written one, with its node selector, and so do its consumers.
+    allocation on its way counts like a written one, with its node selector, and so do its consumers. A claim
+    that the pod has through its `group` belongs to the group, which is its one consumer.
     """
     problem = fraction_problem(pod)
     if problem is not None:
         return _waiting("FractionNotSupported", problem)
     resolved: list[PodClaim] = []
     for entry in pod.spec.resource_claims:
-        claim = _claim_behind(pod, entry, claim_of)
+        user = group.uid if group is not None and entry in group.claims else pod.metadata.uid
+        claim = _claim_behind(pod, entry, claim_of, user)
         if claim is None:
             continue
         if isinstance(claim, Refusal):
             return claim
-        refusal = _unusable(pod, claim, consumers_of)
+        refusal = _unusable(user, claim, consumers_of(claim.key) if user == pod.metadata.uid else ())
         if refusal is not None:
             return refusal
         allocation = claim.status.allocation or allocation_of(claim.key)
@@ -117,18 +124,20 @@ def leftover_refusal(pod: Pod, claims: Iterable[ResourceClaim]) -> Refusal | Non
     return Refusal(reason="StaleExtendedResourceClaim", message=message, wake=ClusterEvent.CLAIMS)
 
 
-def _claim_behind(pod: Pod, entry: PodResourceClaim, claim_of: ClaimLookup) -> ResourceClaim | Refusal | None:
+def _claim_behind(
+    pod: Pod, entry: PodResourceClaim, claim_of: ClaimLookup, user: str
+) -> ResourceClaim | Refusal | None:
     """Return the claim of one entry, None if it needs none."""
     key = claim_key(pod, entry.name)
     if key is not None:
         claim = claim_of(key)
         if claim is None:
             return _waiting("ClaimMissing", f"ResourceClaim {key} does not exist")
-        is_foreign = not entry.resource_claim_name and not _is_controlled_by(claim, pod)
+        is_foreign = not entry.resource_claim_name and not _is_controlled_by(claim, user)
         message = f"ResourceClaim {key} was not made for this pod, though its status names it for {entry.name}"
         owner = claim.metadata.controller
         if owner is not None and owner.kind == "PodGroup":
-            message = f"{message}: it belongs to PodGroup {owner.name}, and DRAWorkloadResourceClaims is not supported"
+            message = f"{message}: it belongs to PodGroup {owner.name}, which does not share it with this pod"
         return _waiting("ClaimOfAnotherPod", message) if is_foreign else claim
     if not entry.resource_claim_template_name:
         return _waiting("ClaimUnnamed", f"spec.resourceClaims, {entry.name}: expected a claim or a template")
@@ -139,12 +148,12 @@ def _claim_behind(pod: Pod, entry: PodResourceClaim, claim_of: ClaimLookup) -> R
     return None
 
 
-def _unusable(pod: Pod, claim: ResourceClaim, consumers_of: ConsumerLookup) -> Refusal | None:
+def _unusable(user: str, claim: ResourceClaim, coming: Collection[str]) -> Refusal | None:
     if claim.metadata.is_deleting:
         return _waiting("ClaimBeingDeleted", f"ResourceClaim {claim.key} is being deleted")
     consumers = {consumer.uid for consumer in claim.status.reserved_for}
-    consumers.update(consumers_of(claim.key))
-    if pod.metadata.uid not in consumers and len(consumers) >= MAX_CONSUMERS_PER_CLAIM:
+    consumers.update(coming)
+    if user not in consumers and len(consumers) >= MAX_CONSUMERS_PER_CLAIM:
         message = (
             f"too many consumers: ResourceClaim {claim.key} has {len(consumers)}, {MAX_CONSUMERS_PER_CLAIM} at most"
         )
@@ -152,9 +161,9 @@ def _unusable(pod: Pod, claim: ResourceClaim, consumers_of: ConsumerLookup) -> R
     return None
 
 
-def _is_controlled_by(claim: ResourceClaim, pod: Pod) -> bool:
+def _is_controlled_by(claim: ResourceClaim, uid: str) -> bool:
     owner = claim.metadata.controller
-    return owner is not None and owner.uid == pod.metadata.uid
+    return owner is not None and owner.uid == uid
 
 
 def _waiting(reason: str, message: str) -> Refusal:

@@ -48,9 +48,9 @@ ALPHA = frozenset(
         COMPARISON_OPERATORS,
     }
 )
-SWITCHABLE = (ON_BY_DEFAULT | ALPHA) - {FRACTIONAL_RANGE}
+SWITCHABLE = (ON_BY_DEFAULT | ALPHA | {WORKLOAD_CLAIMS}) - {FRACTIONAL_RANGE}
 """Amounts are exact whatever Kubernetes does, so there is nothing to switch about fractional ranges."""
-KNOWN = SWITCHABLE | {FRACTIONAL_RANGE, WORKLOAD_CLAIMS}
+KNOWN = SWITCHABLE | {FRACTIONAL_RANGE}
 
 
 class Features(msgspec.Struct, frozen=True):

@@ -19,11 +19,12 @@ from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.bindrequests import (
     ExtendedResourceClaimAllocation,
+    GroupClaims,
     ResourceClaimAllocation,
 )
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import (
     Assignment,
     Outcome,
@@ -107,7 +108,15 @@ def assignment_of(
     cluster: Cluster, pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement
 ) -> Assignment:
     """Return the assignment of a pod to a node that takes it, with devices and volumes."""
-    return _with_volumes(cluster, _with_node_resources(cluster, _assignment(pod, node, resolved, placement)))
+    assignment = _with_volumes(cluster, _with_node_resources(cluster, _assignment(pod, node, resolved, placement)))
+    job = cluster.jobs.group_of(pod)
+    if job is None or not job.claims:
+        return assignment
+    keys = (claim_key(pod, entry.name) for entry in pod.spec.resource_claims if entry in job.claims)
+    names = tuple(key.name for key in keys if key)
+    return msgspec.structs.replace(
+        assignment, group_claims=GroupClaims(job.key.name, job.uid, names) if names else None
+    )
 
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:

@@ -18,7 +18,7 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     if job is not None and job.fault is not None:
         return job.fault
     refusal = gate_refusal(pod) or leftover_refusal(pod, claims.special_claims_of(pod))
-    return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers)
+    return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, job)
 
 
 def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:

@@ -53,7 +53,9 @@ def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator
         effort.is_undecided |= isinstance(first, Exhausted)
         return
     yield first
-    query = first.need.query
+    # Not the query of `first`, which a limit may have cut down to one alternative.
+    need = pod_class.needs.on(state.offered, cluster.classes)
+    query = None if isinstance(need, Refusal) else need.query
     if query is None or first.allocated is None:
         return
     pools = cluster.pools.on_node(state.place)

@@ -35,7 +35,10 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
             yield NodeScope(nodes, title, group if len(path) < levels.preferred else outer.packed)
     if len(seen) == 1:
         which = f"subgroup {group.name}" if group.name else "it"
-        gang.miss(f"no node that takes its pods has the labels {', '.join(levels.labels)} that {which} requires")
+        gang.miss(
+            f"no node that takes its pods has the labels {', '.join(levels.labels)} that {which} requires",
+            group.main_kind,
+        )
 
 
 def nearest_nodes(gang: PartialGang, view: MemberView, scope: NodeScope, pods: int) -> Iterator[NodeMask]:
@@ -69,7 +72,7 @@ def _by_room(
 ) -> Iterator[DomainPath]:
     cluster, labels = gang.cluster, levels.labels
     top = enclosing(cluster, labels, nodes)
-    lead = max(group.pending, key=lambda kind: (group.demand[kind], group.pending[kind]))
+    lead = group.main_kind
     for kind in [lead] if group.demand[lead] else group.pending:
         for pods in _sizes(group.pending[kind], max(group.demand[kind], 1)):
             for depth in depths:

@@ -10,11 +10,12 @@ from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.fit.pod_topology_spread import SpreadDomains
 from dra_scheduling.gangs.domain_room import fullest_first
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.node_room import UNBOUNDED, PodRoom
 from dra_scheduling.gangs.partial_gang import PartialGang
-from dra_scheduling.gangs.shortfall import Shortfall
+from dra_scheduling.gangs.shortfall import Shortfall, terms_of_class
 from dra_scheduling.gangs.topology_domains import enclosing, nodes_in
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.topology.node_sets import NodeMask
@@ -68,6 +69,23 @@ def _slice_shortages(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> It
                 break
         else:
             yield f"there is room for {found} of {wanted} subgroups that need {size} pods in one {labels[depth - 1]}"
+
+
+def spread_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:
+    """Prove that a spread constraint stops the gang: no domain may get far ahead of the one that fills up first."""
+    for kind, wanted in group.demand.items() if group is gang.root else ():
+        view = gang.view(kind)
+        for term in terms_of_class(view.pod_class).values() if view else ():
+            counted = [one for one in gang.step.kinds if term.selects(one.pods[0])]
+            if view is None or not isinstance(term, SpreadDomains) or counted != [kind]:
+                continue
+            domains = gang.cluster.topology.nodes.table(term.partition).members.items()
+            figures = [(term.count(name), view.room(own & nodes, len(kind.pods)).pods) for name, own in domains]
+            most = min((count + room for count, room in figures), default=0) + term.slack + 1
+            pods = sum(max(min(room, most - count), 0) for count, room in figures)
+            if pods < wanted:
+                return room_text(view, PodRoom(pods, f"topology spread by {term.key}"), wanted)
+    return ""
 
 
 def sum_shortage(gang: PartialGang, group: Shortfall, nodes: NodeMask) -> str:

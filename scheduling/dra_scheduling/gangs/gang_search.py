@@ -12,7 +12,7 @@ from typing import NamedTuple
 from dra_scheduling.cluster.pod_placement import assignment_of
 from dra_scheduling.gangs.device_choices import placements_on
 from dra_scheduling.gangs.domain_choice import NodeScope, nearest_nodes, scopes_of
-from dra_scheduling.gangs.gang_proofs import room_shortage, room_text, sum_shortage
+from dra_scheduling.gangs.gang_proofs import room_shortage, room_text, spread_shortage, sum_shortage
 from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import Shortfall
@@ -68,7 +68,7 @@ class GangSearch:
     def __init__(self, gang: PartialGang, mode: SearchPass) -> None:
         self._gang, self._mode = gang, mode
         self._sets = gang.cluster.topology.nodes
-        self._depends_on_order = gang.step.depends_on_order
+        self._depends_on_order = bool(gang.step.opening)
         self._retries = 0
         self._visited: set[Hashable] = set()
         self.is_cut = False
@@ -110,9 +110,9 @@ class GangSearch:
             gang.effort.steps += GOAL_STEPS
             proof = room_shortage(gang, group, scope.nodes)
             if not proof and (is_complete or gang.misses) and (levels or group is gang.root):
-                proof = sum_shortage(gang, group, scope.nodes)
+                proof = sum_shortage(gang, group, scope.nodes) or spread_shortage(gang, group, scope.nodes)
             if proof:
-                gang.miss(scope.title + proof)
+                gang.miss(scope.title + proof, group.main_kind)
                 continue
             if group is gang.root:
                 self._retries = 0
@@ -135,7 +135,7 @@ class GangSearch:
         view = gang.view(kind, pods[0])
         most = 0 if view is None else min(len(pods), goal.needed)
         if view is not None and (room := view.room(goal.scope.nodes, most)).pods < most:
-            gang.miss(goal.scope.title + room_text(view, room, most))
+            gang.miss(goal.scope.title + room_text(view, room, most), kind)
             most = room.pods
         for count in range(most, least - 1, -1):
             these = (_Place(goal.group, goal.scope, goal.start, range(count)),) if count else ()
@@ -167,6 +167,11 @@ class GangSearch:
         view = gang.view(kind, pod)
         if view is None:
             return
+        # The first pod may have tied the others to its node or domain.
+        is_tied = goal.pods[0] == 1 and (gang.step.domains or gang.step.shared_claims)
+        if is_tied and (room := view.room(untried, len(goal.pods))).pods < len(goal.pods):
+            gang.miss(scope.title + room_text(view, room, len(goal.pods)), kind)
+            return
         twins: dict[str, Hashable] = {}
         while node := self._next_node(view, scope, untried, len(goal.pods)):
             # Equal members can swap places: where this one has failed, the later ones need not be tried.
@@ -183,7 +188,8 @@ class GangSearch:
             untried &= ~self._equivalents(node, view.fitting(untried), twins)
             if not self._depends_on_order and view.room(untried, len(goal.pods)).pods < len(goal.pods):
                 break
-        gang.miss(f"{scope.title}no node takes pod {pod.metadata.name}")
+        gang.note_limit(view)
+        gang.miss(f"{scope.title}no node takes pod {pod.metadata.name}", kind)
 
     def _next_node(self, view: MemberView, scope: NodeScope, untried: NodeMask, pods: int) -> str | None:
         gang, bits = self._gang, self._sets.bits
@@ -214,4 +220,4 @@ class GangSearch:
 
     def _is_refused_anywhere(self, misses: int) -> bool:
         """Whether all dead ends since were refusals that no other node or device would lift."""
-        return self._gang.misses == misses and not self._gang.has_varying_claims
+        return self._gang.misses == misses and not self._gang.has_varying_charges

@@ -13,11 +13,14 @@ from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
 from dra_scheduling.gangs.partial_gang import PartialGang
-from dra_scheduling.gangs.shortfall import NextStep, Shortfall
+from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.topology.node_sets import NodeMask
 
+GANG_STEPS = 200_000
+"""For backtracking, about a second. Other jobs wait meanwhile."""
+RESTARTS = 3
 MAY_HELP = ~(ClusterEvent.MEMBERS | ClusterEvent.SUPPLY)
 
 
@@ -75,12 +78,16 @@ def place_job(
 def _search(
     cluster: Cluster, trial: Statement, step: NextStep, root: Shortfall, budget: SearchBudget, nodes: NodeMask
 ) -> JobPlacement:
-    start, steps = trial.checkpoint(), 0
+    start, steps, budget = trial.checkpoint(), 0, replace(budget, steps=min(budget.steps, GANG_STEPS))
     # Placing each member once is free, so that no gang is too large for the budget.
     free = len(step.pods) * (PLACEMENT_STEPS + 4 * GOAL_STEPS)
     has_preferences = any(group.levels and group.levels.preferred for group in root.walk())
-    for mode, share in ((SearchPass.QUICK, budget.steps // 2), (SearchPass.COMPLETE, budget.steps + free)):
-        gang = PartialGang(cluster, trial, step, root, replace(budget, steps=share + free - steps))
+    mode, promoted = SearchPass.QUICK, set[MemberKind]()
+    while True:
+        share = budget.steps // 2 if mode is SearchPass.QUICK else budget.steps + free
+        gang = PartialGang(
+            cluster, trial, step, root, replace(budget, steps=share + free * (1 + len(promoted)) - steps)
+        )
         search = GangSearch(gang, mode)
         is_found = search.run(nodes)
         steps += gang.effort.steps
@@ -88,8 +95,26 @@ def _search(
             return JobPlacement(assignments=tuple(gang.placed.values()), steps=steps)
         trial.rollback(start)
         # A refusal must not be about a level that is only preferred.
-        if not search.is_cut and not has_preferences:
+        if mode is SearchPass.COMPLETE or not (search.is_cut or has_preferences):
             break
+        if (
+            search.is_cut
+            and gang.crowded_out
+            and gang.crowded_out not in promoted
+            and len(promoted) < min(len(step.kinds) - 1, RESTARTS)
+        ):
+            # Starting over with the hard members first beats moving the easy ones out of their way one by one.
+            promoted.add(gang.crowded_out)
+            root = root.with_first(gang.crowded_out)
+        else:
+            mode = SearchPass.COMPLETE
+    return _not_placed(gang, search, nodes, budget, steps)
+
+
+def _not_placed(
+    gang: PartialGang, search: GangSearch, nodes: NodeMask, budget: SearchBudget, steps: int
+) -> JobPlacement:
+    step = gang.step
     refusal: Unschedulable | OutOfBudget = _refusal(gang)
     if not gang.refused and (search.is_cut or _is_undecided(gang, nodes)):
         ended = "ran out of time" if budget.is_late() else f"found no placement in {budget.steps} steps"

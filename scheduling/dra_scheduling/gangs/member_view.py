@@ -1,6 +1,6 @@
 """What the nodes say to one member in one state of a search: the best node, and the room for pods like it."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
@@ -13,7 +13,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking import Fit, Summary, Unknown, Verdict
 from dra_scheduling.gangs.domain_room import ClassRoom, RoomTree, room_of
 from dra_scheduling.gangs.node_room import PodRoom
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.gangs.shortfall import NextStep, terms_of_class
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.node_sets import NodeMask
 
@@ -37,15 +37,16 @@ class MemberView:
         pod: Pod,
         resolved: ResolvedClaims,
         pod_class: PodClass,
-        shared: Collection[ObjectKey],
+        step: NextStep,
     ) -> None:
         self._cluster, self._effort, self._sets = cluster, effort, cluster.topology.nodes
         self.pod, self.resolved, self.pod_class = pod, resolved, pod_class
-        self._shared = frozenset(index for index, item in enumerate(resolved.unallocated) if item.claim.key in shared)
+        self._shared = frozenset(
+            index for index, item in enumerate(resolved.unallocated) if item.claim.key in step.shared_claims
+        )
         self.only = next(_pinned_nodes(resolved), None)
         """The one node that may take the pod, if that is known. Then no other is evaluated."""
-        terms = (one for check in pod_class.checks for one in check.domains)
-        self._anti = [one for one in terms if isinstance(one, AntiAffinityDomains)]
+        self._closing = [one for key, one in terms_of_class(pod_class).items() if key not in step.opening]
         self._evaluator: Evaluator | None = None
         self._is_ranked = False
 
@@ -65,7 +66,7 @@ class MemberView:
             among &= self.pod_class.ordered.nodes
         else:
             among &= self._sets.bits[self.only] if type(self._evaluate(self.only)) is Fit else 0
-        for domains in self._anti:
+        for domains in self._closing:
             among = domains.open_among(among)
         return among
 
@@ -97,8 +98,12 @@ class MemberView:
             pods, limit = pods + more, max(limit, short)
             if pods >= enough:
                 break
-        for domains in self._anti:
-            if domains.selects(self.pod) and domains.labelled_among(nodes) == nodes:
+        for domains in self._closing:
+            if (
+                isinstance(domains, AntiAffinityDomains)
+                and domains.selects(self.pod)
+                and domains.labelled_among(nodes) == nodes
+            ):
                 values = self._count_values(domains.key, nodes, min(pods, enough))
                 pods, limit = min((pods, limit), (values, f"anti-affinity by {domains.key}"))
         return PodRoom(pods, limit)

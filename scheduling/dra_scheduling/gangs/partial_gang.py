@@ -7,6 +7,7 @@ from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.allocation.claim_requests import ParsedClaim
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.charges.limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
@@ -32,11 +33,15 @@ class PartialGang:
         self.placed: dict[ObjectKey, Assignment] = {}
         self.misses = 0
         """The number of dead ends that other nodes might have avoided."""
+        self.crowded_out: MemberKind | None = None
+        """The first kind that found no room after others were placed."""
         self.obstacle = ""
         self.obstacle_depth = -1
         """How many members were placed when the search met the `obstacle`."""
         self.refused: tuple[Pod, Refusal] | None = None
         """The first member that was refused whatever the node, for example by the limit of its queue."""
+        self.has_varying_charges = not all(cluster.charges.is_exact(kind.pods[0]) for kind in step.kinds)
+        """Whether what a member is charged depends on where it goes."""
         self._views: dict[MemberKind, MemberView] = {}
         self._classes = [kind.pod_class for kind in step.kinds if isinstance(kind.pod_class, PodClass)]
 
@@ -54,7 +59,7 @@ class PartialGang:
         if isinstance(found, Refusal):
             self.refused = self.refused or (pod, found)
             return None
-        view = self._views[kind] = MemberView(self.cluster, self.effort, pod, resolved, found, self.step.shared_claims)
+        view = self._views[kind] = MemberView(self.cluster, self.effort, pod, resolved, found, self.step)
         if kind.only is not None:
             view.only = kind.only
         return view
@@ -71,11 +76,20 @@ class PartialGang:
         for view in views.values():
             view.expire()
 
-    def miss(self, obstacle: str) -> None:
-        """Take note of a dead end."""
+    def miss(self, obstacle: str, kind: MemberKind) -> None:
+        """Take note of a dead end for members of this kind."""
+        if self.placed:
+            self.crowded_out = self.crowded_out or kind
         self.misses += 1
         if len(self.placed) > self.obstacle_depth:
             self.obstacle, self.obstacle_depth = obstacle, len(self.placed)
+
+    def note_limit(self, view: MemberView) -> None:
+        """Remember it if every node with room would take the pod's queue over a limit."""
+        summary = view.summary() if self.has_varying_charges and self.refused is None else None
+        for one in summary.folded if summary else ():
+            if one.reason in {OVER_LIMIT, OVER_QUOTA}:
+                self.refused = view.pod, Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA)
 
     def planned_nodes(self, pod: Pod) -> list[str]:
         """Return the nodes that were promised to the pod or made for it."""
@@ -115,19 +129,14 @@ class PartialGang:
             devices.content,
             tuple(pool if cluster.pools.is_shared(pool.key) else None for pool in pools),
             tuple(bool(nodes & bit) for nodes in fitting),
+            tuple((one.domain_of(state.node), state.place.labels.get(one.key)) for one in self.step.domains),
             tuple(path_of(cluster, labels, node)[:depth] for labels, depth in self._levels),
         )
 
     @cached_property
-    def has_varying_claims(self) -> bool:
-        """Whether the number of devices that a member takes depends on where it goes."""
-        requests = (request for one in self._classes for claim in one.claims for request in claim.requests)
-        return any(request.is_list or request.alternatives[0].wants_all for request in requests)
-
-    @cached_property
     def tells_nodes_apart(self) -> bool:
         """Whether members read more of a node than `node_signature` holds."""
-        return bool(self.step.domains) or any(one.pod.has_storage for one in self._classes)
+        return any(one.pod.has_storage for one in self._classes)
 
     @cached_property
     def _levels(self) -> set[tuple[tuple[str, ...], int]]:

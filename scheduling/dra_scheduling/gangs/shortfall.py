@@ -11,7 +11,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
-from dra_scheduling.fit.inter_pod_affinity import AntiAffinityDomains
+from dra_scheduling.fit.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -53,6 +53,17 @@ class Shortfall(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     pending: Mapping[MemberKind, int]
     anchors: frozenset[str]
 
+    @property
+    def main_kind(self) -> MemberKind:
+        """The kind of which most pods are needed."""
+        return max(self.pending, key=lambda kind: (self.demand[kind], self.pending[kind]))
+
+    def with_first(self, kind: MemberKind) -> "Shortfall":
+        """Return the same shortfall with the members of one kind, and their subgroups, in front."""
+        children = sorted((child.with_first(kind) for child in self.children), key=lambda one: kind not in one.pending)
+        members = sorted(self.members, key=lambda one: one.kind is not kind)
+        return msgspec.structs.replace(self, children=tuple(children), members=tuple(members))
+
     def walk(self) -> Iterator["Shortfall"]:
         """Yield this group and all below it."""
         yield self
@@ -82,15 +93,11 @@ class NextStep:
         self.shared_claims: set[ObjectKey] = set()
         self.domains: list[Domains] = []
         """The required affinity and spread terms of all members."""
+        self.opening: set[Hashable] = set()
+        """The keys of those by which placing one member can open a node for another."""
         self._members: dict[str, dict[MemberKind, list[Pod]]] = {}
         self._anchors: dict[str, set[str]] = {}
         self._levels: dict[str, Levels] = {}
-
-    @property
-    def depends_on_order(self) -> bool:
-        """Whether placing one member can open a node for another."""
-        opening = (one for one in self.domains if not isinstance(one, AntiAffinityDomains))
-        return any(one.selects(kind.pods[0]) for one in opening for kind in self.kinds)
 
     def shortfall(self, hints: Mapping[ObjectKey, NodeHints]) -> Shortfall | Refusal:
         """Return what is to be placed, or what the job has to wait for."""
@@ -133,7 +140,7 @@ class NextStep:
         users = Counter(key for _, _, claims in ready for key in claims)
         self.shared_claims = {key for key, count in users.items() if count > 1}
         classes = dict.fromkeys(found for _, found, _ in ready if isinstance(found, PodClass))
-        terms = {(type(one), one.identity): one for found in classes for check in found.checks for one in check.domains}
+        terms = {key: one for found in classes for key, one in terms_of_class(found).items()}
         self.domains = list(terms.values())
         kinds: dict[Hashable, MemberKind] = {}
         for pod, found, claims in ready:
@@ -145,6 +152,15 @@ class NextStep:
             kind.pods.append(pod)
             self._members.setdefault(self._cluster.jobs.leaf_of(self.job, pod), {}).setdefault(kind, []).append(pod)
         self.kinds = list(kinds.values())
+        self.opening = {key for key, one in terms.items() if self._may_open(key, one)}
+
+    def _may_open(self, key: Hashable, term: Domains) -> bool:
+        selected = [term.selects(kind.pods[0]) for kind in self.kinds]
+        if isinstance(term, AntiAffinityDomains) or not any(selected):
+            return False
+        # Pods that all have affinity to one another only ever join domains that are open already.
+        owners = [isinstance(one.pod_class, PodClass) and key in terms_of_class(one.pod_class) for one in self.kinds]
+        return not isinstance(term, AffinityDomains) or owners != selected
 
     def _lacking(self, group: MemberGroup) -> Shortfall | None:
         """Return the shortfall of a group on the path or below the unit; None if it has too few pods."""
@@ -192,6 +208,11 @@ class NextStep:
             pending={kind: len(pods) for kind, pods in members},
             anchors=frozenset(self._anchors.get(leaf.name, ())),
         )
+
+
+def terms_of_class(pod_class: PodClass) -> dict[Hashable, Domains]:
+    """Return the required affinity and spread terms of a class, under keys that hold across classes."""
+    return {(type(one), one.identity): one for check in pod_class.checks for one in check.domains}
 
 
 def _claims_of(pod: Pod, resolved: ResolvedClaims) -> list[ObjectKey]:

@@ -208,4 +208,4 @@ def _anew(cluster: Cluster, pod: Pod, replanning: Replanning) -> ResolvedClaims 
     def allocation_of(key: ObjectKey) -> AllocationResult | None:
         return None if is_replanned(key) else claims.intended_allocation(key)
 
-    return resolve(pod, claim_of, allocation_of, claims.intended_consumers)
+    return resolve(pod, claim_of, allocation_of, claims.intended_consumers, cluster.jobs.group_of(pod))

@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Collection, Hashable, Mapping
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.topology.domain_counts import CountQuery, DomainCounts, SelectedPods, toggle
 from dra_scheduling.topology.node_sets import NodeMask, Partition
@@ -71,6 +71,10 @@ class Domains(ABC):
     def count(self, value: str) -> int:
         """Return the number of counted pods in the domain, nominated ones included."""
         return self.counts.of(value)
+
+    def domain_of(self, node: Node) -> str | None:
+        """Return the domain in which pods on the node are counted, if any."""
+        return self._query.partition.domain_of(node)
 
     def selects(self, pod: Pod) -> bool:
         """Whether the pod is counted once it is placed."""

@@ -206,7 +206,7 @@ def test_the_claim_behind_an_entry_has_a_key_once_it_is_known() -> None:
     assert claim_key(value, "unknown") is None
 
 
-def test_a_claim_of_a_pod_group_names_the_feature_that_is_not_supported() -> None:
+def test_a_claim_of_a_pod_group_is_not_for_other_pods() -> None:
     owner = OwnerReference(kind="PodGroup", name="workers", uid="g", controller=True)
     made = claim("p-gpu-x7k", request())
     made = msgspec.structs.replace(made, metadata=msgspec.structs.replace(made.metadata, owner_references=(owner,)))
@@ -214,4 +214,4 @@ def test_a_claim_of_a_pod_group_names_the_feature_that_is_not_supported() -> Non
     refusal = refused(resolved(templated_pod("p", claims={"gpu": "p-gpu-x7k"}), made))
 
     assert refusal.reason == "ClaimOfAnotherPod"
-    assert refusal.message.endswith("it belongs to PodGroup workers, and DRAWorkloadResourceClaims is not supported")
+    assert refusal.message.endswith("it belongs to PodGroup workers, which does not share it with this pod")

@@ -203,3 +203,48 @@ def test_a_gang_is_placed_exactly_if_there_is_a_placement() -> None:
     found = Counter(is_placed for seed in range(WORLDS) for is_placed in play(seed))
 
     assert min(found[True], found[False]) > WORLDS // 2
+
+
+class Neighbour(NamedTuple):
+    """A pod of one cpu with a role, and a `term` by zone about the pods of the role `of`."""
+
+    role: str
+    term: str
+    of: str
+
+    def admits(self, zone: str, placed: Sequence[tuple["Neighbour", str]], zones: set[str]) -> bool:
+        counts = Counter(at for other, at in placed if other.role == self.of)
+        is_own = self.role == self.of
+        if any(other.term == "anti" and other.of == self.role and at == zone for other, at in placed):
+            return False
+        return {
+            "affinity": counts[zone] > 0 or (is_own and not counts),
+            "anti": not counts[zone],
+            "spread": counts[zone] + is_own - min(counts[each] for each in zones) <= 1,
+        }.get(self.term, True)
+
+
+def fits_in_some_order(room: Counter[str], left: Counter[Neighbour], placed: list[tuple[Neighbour, str]]) -> bool:
+    free = room - Counter(zone for _, zone in placed)
+    steps = ((pod, zone) for pod in left for zone in free if pod.admits(zone, placed, set(room)))
+    return not left or any(fits_in_some_order(room, left - Counter([step[0]]), [*placed, step]) for step in steps)
+
+
+def test_members_with_affinity_and_spread_are_placed_if_any_order_will_do() -> None:
+    for seed in range(WORLDS):
+        rng = random.Random(seed)
+        sizes = [(rng.choice("xyz"), rng.randint(1, 2)) for _ in range(rng.randint(3, 5))]
+        terms = ["affinity", "spread", "spread", "anti", "none"]
+        kinds = [Neighbour(rng.choice("ab"), rng.choice(terms), rng.choice("ab")) for _ in range(rng.randint(1, 3))]
+        members = rng.choices(kinds, k=rng.randint(2, 5))
+        nodes = {f"n{number}": {"cpu": cpu, "labels": {"zone": zone}} for number, (zone, cpu) in enumerate(sizes)}
+        pods = {
+            f"p{number}": {"group": "g", "labels": {"role": role}, term: [{"by": "zone", "of": {"role": [of]}}]}
+            for number, (role, term, of) in enumerate(members)
+        }
+        cluster = cluster_of({"nodes": nodes, "groups": {"g": {"min": len(pods)}}, "pods": pods})
+
+        outcomes, _ = allocate_job(cluster, cluster.pending(), by_steps())
+
+        room = Counter(zone for zone, cpu in sizes for _ in range(cpu))
+        assert isinstance(outcomes[0], Assignment) == fits_in_some_order(room, Counter(members), []), seed

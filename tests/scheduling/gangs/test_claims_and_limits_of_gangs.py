@@ -1,0 +1,83 @@
+"""Claims that members have in common, and queues that cannot afford all members."""
+
+import pytest
+
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests
+from dra_cases.gang_worlds import cluster_of, members, racks
+from dra_cases.recount import assert_charges
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
+from dra_scheduling.model.bindrequests import GroupClaims
+from dra_scheduling.model.pods import PodResourceClaim
+from dra_scheduling.state.assignments import Assignment
+
+FABRIC = {"slices": [{"devices": ["d0", "d1"]}]}
+CHARGED = "gpu.nvidia.com"
+
+
+def results(cluster: Cluster) -> list[object]:
+    outcomes = schedule(cluster, cluster.pending()).outcomes
+    return [one.group_claims if isinstance(one, Assignment) else one.reasons[0].reason for one in outcomes]
+
+
+def with_group_claim(pods: int, entry: str) -> Cluster:
+    (claim,) = manifests({"claims": {"g-link": ["r"]}})
+    claim["metadata"]["ownerReferences"] = [{"kind": "PodGroup", "name": "g", "uid": "uid-g", "controller": True}]
+    users = members({"count": pods, "made": {entry: {"resourceClaimName": "g-link"}}})
+    cluster = cluster_of(racks("0 0 0 0 0"), FABRIC, {"objects": {"claim": claim}, "pods": {"p": users}})
+    key, link = JobKey("default", "g"), PodResourceClaim("link", resource_claim_template_name="t")
+    cluster.jobs.set_job(key, Job(key=key, uid="uid-g", root=MemberGroup(minimum=pods), claims=(link,)))
+    return cluster
+
+
+@pytest.mark.parametrize("pods", [1, 3, 257])
+def test_a_claim_of_the_group_is_allocated_once_for_any_number_of_pods(pods: int) -> None:
+    cluster = with_group_claim(pods, "link")
+
+    assert results(cluster) == [GroupClaims("g", "uid-g", ("g-link",))] * pods
+    assert cluster.ledger.taken_count == 1
+
+
+def test_an_entry_of_another_name_does_not_get_the_claim_of_the_group() -> None:
+    assert results(with_group_claim(2, "other")) == ["ClaimOfAnotherPod"] * 2
+
+
+@pytest.mark.parametrize(
+    ("users", "pods", "reason"),
+    [(255, 1, None), (254, 2, None), (254, 3, "ClaimConsumersFull"), (256, 1, "ClaimConsumersFull")],
+)
+def test_a_gang_waits_whole_for_a_claim_with_too_many_consumers(users: int, pods: int, reason: str | None) -> None:
+    claims = {"c": {"has": ["p/d0"], "users": [f"u{number}" for number in range(users)]}}
+    gang = {"groups": {"g": {"min": pods}}, "pods": {"p": members({"count": pods, "claims": ["c"]})}}
+
+    assert results(cluster_of(racks("0 0"), FABRIC, {"claims": claims}, gang)) == [reason] * pods
+
+
+def limited_to_three(minimum: int, request: Json) -> Cluster:
+    spec = {"resources": {"gpu": {"limit": 3}}}
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
+    pods = {"p": members({"count": 4, "wants": [{"name": "r", "class": CHARGED, **request}]})}
+    gang = {"groups": {"g": {"min": minimum, "queue": "q"}}, "pods": pods}
+    return cluster_of(racks("2 " * 30), {"classes": {CHARGED: {}}, "objects": {"q": queue}}, gang)
+
+
+TWO_OR_ONE = {"first": [{"name": "two", "class": CHARGED, "count": 2}, {"name": "one", "class": CHARGED}]}
+
+
+@pytest.mark.parametrize(
+    ("minimum", "wish", "placed"),
+    [(3, {}, 3), (4, {}, 0), (3, TWO_OR_ONE, 3), (4, TWO_OR_ONE, 0), (2, {"count": "all"}, 0)],
+)
+def test_a_limit_holds_for_the_gang_as_a_whole(minimum: int, wish: Json, placed: int) -> None:
+    cluster = limited_to_three(minimum, wish)
+
+    assert results(cluster) == [None] * placed + ["OverLimit"] * (4 - placed)
+    assert_charges(cluster)
+
+
+def test_no_other_nodes_are_tried_for_a_gang_that_is_over_its_limit_anywhere() -> None:
+    cluster = limited_to_three(4, {})
+
+    assert schedule(cluster, cluster.pending()).search_steps < 400

@@ -1,0 +1,126 @@
+"""What gangs cost, in search steps and calls. A figure that rises is a regression."""
+
+import cProfile
+
+import pytest
+import yaml
+
+from dra_builders.shorthand import Json
+from dra_cases.gang_worlds import cluster_of, members, objects, racks
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import allocate_job, schedule
+from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.gangs.topology_domains import required_domains
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node
+from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable
+
+# On 42 nodes of 8 GPUs, in ten racks of four nodes and one of two.
+SEARCHES = yaml.safe_load("""
+four in a rack: {g: {min: 4, required: rack}, pods: {p: 4x1}, fits: true, steps: 1}
+all devices: {g: {min: 336}, pods: {p: 336x1}, fits: true, steps: 1}
+more pods than recursion could take: {g: {min: 1100}, pods: {p: 1100x0}, fits: true, steps: 1}
+one node too many: {g: {min: 43}, pods: {p: 43x5}, steps: 1}
+one too many for a rack: {g: {min: 33, required: rack}, pods: {p: 33x1}, steps: 1}
+a leader too many for a rack: {g: {min: 33, required: rack}, pods: {a: {are: 1x1, cpu: 2}, b: 32x1}, steps: 1}
+two kinds that fit only one at a time: {g: {min: 130}, pods: {a: 50x4, b: 80x2}, steps: 1}
+sizes that do not pack: {g: {min: 6, required: rack}, pods: {a: 3x5, b: 3x4}, steps: 1}
+sizes that pack in one way: {g: {min: 8, required: rack}, pods: {a: 4x3, b: 4x5}, fits: true, steps: 1}
+small pods must leave room for large ones: {g: {min: 82}, pods: {a: 40x3, b: 42x5}, fits: true, steps: 1}
+an easy subgroup must leave a rack to a hard one:
+  g: {subgroups: {a: {min: 32}, b: {min: 32}}}
+  pods: {a: 32x1 a, b: {are: 32x1 b, selector: {t/rack: r000}}}
+  fits: true
+  steps: 1
+affinity to one rack:
+  {g: {min: 33}, pods: {p: {are: 33x1, labels: {a: b}, affinity: &term [{by: t/rack, of: {a: [b]}}]}}, steps: 1}
+anti-affinity by rack: {g: {min: 12}, pods: {p: {are: 12x1, labels: {a: b}, anti: *term}}, steps: 1}
+spread over unequal racks: {g: {min: 33}, pods: {p: {are: 33x8, labels: {a: b}, spread: *term}}, steps: 1}
+""")
+
+
+def fleet(nodes: int) -> Json:
+    return racks(" ".join(f"8:r{number // 4:03}" for number in range(nodes)))
+
+
+def with_gang(case: Json) -> Cluster:
+    pods = {name: members(said) for name, said in case["pods"].items()}
+    return cluster_of(fleet(42), {"groups": {"g": case["g"]}, "pods": pods})
+
+
+def add_gang(cluster: Cluster, name: str, size: str = "4x2") -> None:
+    pods = members({"are": size, "group": name})
+    for value in objects({"groups": {name: {"min": pods["count"], "required": "rack"}}, "pods": {name: pods}}):
+        cluster.apply(value)
+
+
+def placed_on(cluster: Cluster) -> set[str]:
+    return {one.node for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Assignment)}
+
+
+@pytest.mark.parametrize("name", SEARCHES)
+def test_a_search_ends_with_an_answer_within_its_committed_steps(name: str) -> None:
+    case = SEARCHES[name]
+    cluster = with_gang(case)
+
+    result = schedule(cluster, cluster.pending())
+
+    assert {type(one) for one in result.outcomes} == {Assignment if case.get("fits") else Unschedulable}
+    assert result.search_steps <= case["steps"], name
+
+
+def test_a_search_that_runs_out_of_steps_claims_no_proof_and_leaves_nothing() -> None:
+    cluster = with_gang(SEARCHES["sizes that do not pack"])
+
+    (first, *_), steps = allocate_job(cluster, cluster.pending(), SearchBudget(steps=500))
+
+    assert isinstance(first, OutOfBudget)
+    assert "found no placement in 500 steps" in first.message
+    assert steps < 3_000
+    assert (cluster.ledger.taken_count, len(cluster.pending())) == (0, 6)
+
+
+def test_a_gang_costs_no_more_with_more_nodes_or_after_more_gangs() -> None:
+    def calls(nodes: int, earlier: int) -> int:
+        cluster = cluster_of(fleet(nodes))
+        for number in range(earlier):
+            add_gang(cluster, f"g{number}")
+        placed_on(cluster)
+        add_gang(cluster, "last")
+        pending = cluster.pending()
+        with cProfile.Profile() as profile:
+            schedule(cluster, pending)
+        assert not cluster.pending()
+        return sum(entry.callcount for entry in profile.getstats())
+
+    assert calls(400, 42) < 1.05 * calls(8, 2)
+
+
+def test_kept_room_follows_nodes_that_move_or_go() -> None:
+    cluster = cluster_of(racks("1:a 1:b 1:c"))
+    add_gang(cluster, "g", "2x1")
+    assert placed_on(cluster) == set()
+
+    for value in objects(racks("1:a 1:c 1:c 1:a")):
+        cluster.apply(value)
+    cluster.remove(Node, ObjectKey("", "n0"))
+
+    assert placed_on(cluster) == {"n1", "n2"}
+
+
+def test_room_that_a_trial_frees_counts_during_the_trial_only() -> None:
+    cluster = cluster_of(racks("2:a 2:b"))
+    for name in "xyz":
+        add_gang(cluster, name, "2x1")
+    placed_on(cluster)
+    pods = cluster.pending()
+    assert required_domains(cluster, cluster.jobs.job_of(pods[0])) == {"a": ["n0"], "b": ["n1"]}
+
+    with cluster.statement() as trial:
+        for victim in cluster.placements.pods_on("n1"):
+            cluster.forget(victim.metadata.uid)
+        assert place_job(cluster, trial, pods, SearchBudget(), ["n0"]).refusal
+        assert [one.node for one in place_job(cluster, trial, pods, SearchBudget()).assignments] == ["n1", "n1"]
+
+    assert placed_on(cluster) == set()

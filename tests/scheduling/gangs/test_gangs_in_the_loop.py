@@ -1,0 +1,132 @@
+"""Gangs over time: what wakes them, how their decisions are grouped, and what follows a failed bind."""
+
+from itertools import permutations
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.shorthand import Json
+from dra_cases.gang_worlds import members, objects, racks
+from dra_operating.core import ToldCore
+from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
+from dra_scheduling.model.podgroups import PriorityClass
+from dra_scheduling.state.assignments import Assignment
+
+PAIR = {"groups": {"g": {"min": 2, "required": "rack"}}, "pods": {"p": members("2x1")}}
+
+
+class World(ToldCore):
+    def __init__(self, *worlds: Json, cycle_pods: int = 100) -> None:
+        super().__init__(Scheduler(SchedulerSettings(cycle_pods=cycle_pods)), now=100.0)
+        self.add(*objects(*worlds))
+
+    def decide(self) -> Decisions:
+        self.now += 5
+        return self.scheduler.decide(self.now)
+
+    def groups(self) -> list[list[str]]:
+        return [[one.pod.metadata.name for one in group.members] for group in self.decide().bind_groups]
+
+    def reasons(self) -> list[str]:
+        return [one.reasons[0].reason for one in self.decide().conditions]
+
+
+def failed(assignment: Assignment) -> BindRequest:
+    request = bind_request(assignment)
+    status = BindRequestStatus(phase=FAILED, failed_attempts=1, observed_generation=1)
+    return replace(request, metadata=replace(request.metadata, generation=1), status=status)
+
+
+def test_a_gang_starts_with_the_last_thing_that_it_needs_in_any_order() -> None:
+    nodes = racks("2:a", served_by="plugin")
+    for *first, last in permutations(objects({**nodes, "classes": {}}, PAIR)):
+        world = World()
+        for value in first:
+            world.add(value)
+            assert world.groups() == []
+        world.add(last)
+        assert world.groups() == [["p-00", "p-01"]]
+        assert world.decide().is_empty
+
+
+def test_a_gang_larger_than_a_cycle_is_one_group() -> None:
+    world = World(racks("8"), {"groups": {"g": {"min": 5}}, "pods": {"p": members("5x1")}}, cycle_pods=2)
+
+    assert list(map(len, world.groups())) == [5]
+
+
+def test_the_surplus_is_bound_only_after_the_minimum() -> None:
+    world = World(racks("8:a", served_by="plugin"), {**PAIR, "pods": {"p": members("3x1")}})
+
+    found = [(one.gang, one.follows, one.is_plain) for one in world.decide().assignments]
+
+    assert found == [(("p-00", "p-01"), "", False), (("p-00", "p-01"), "", False), ((), "p-00", False)]
+
+
+def test_a_gang_that_does_not_fit_leaves_the_room_to_others() -> None:
+    world = World(racks("1:a"), PAIR, {"pods": {"z": {"asks": members("1x1")["asks"]}}})
+
+    assert world.groups() == [["z"]]
+
+
+def test_a_member_that_the_minimum_does_without_is_told_why_it_waits() -> None:
+    world = World(racks("2:a"), PAIR, {"pods": {"a": members("1x3")}})
+
+    told = [one.pod.metadata.name for _ in range(3) for one in world.decide().outcomes]
+
+    assert told == ["p-00", "p-01", "a-00"]
+
+
+def test_a_lower_minimum_lets_a_gang_start() -> None:
+    world = World(racks("1:a"), PAIR)
+    assert world.reasons() == ["GangDoesNotFit"] * 2
+
+    world.add(*objects({"groups": {"g": {"min": 1}}}))
+
+    assert world.groups() == [["p-00"]]
+
+
+def test_a_group_has_the_priority_of_its_class_or_else_of_its_pods() -> None:
+    world = World({"groups": {"g": {"spec": {"priorityClassName": "high"}}}, "pods": {"p": members({"priority": 7})}})
+    high, jobs = PriorityClass(ObjectMeta(name="high"), 100), world.scheduler.cluster.jobs
+
+    world.add(high)
+    assert [(job.priority, job.is_preemptible) for job in jobs] == [(100, False)]
+    world.remove(high)
+    assert [(job.priority, job.is_preemptible) for job in jobs] == [(7, True)]
+
+
+@pytest.fixture(params=["one bind failed", "restarted between two writes"])
+def half(request: pytest.FixtureRequest) -> tuple[World, Assignment]:
+    """A world in which only the first member of a pair has a living BindRequest."""
+    world = World(racks("3:a 3:b"), PAIR)
+    first, second = world.decide().assignments
+    if request.param == "one bind failed":
+        world.add(failed(second))
+    else:
+        world = World(racks("3:a 3:b"), PAIR)
+    world.add(bind_request(first))
+    assert world.reasons() == ["GangBeingBound"]
+    return world, first
+
+
+def test_half_a_gang_that_is_undone_is_decided_again_as_a_whole(half: tuple[World, Assignment]) -> None:
+    world, first = half
+
+    world.add(failed(first))
+
+    assert not world.scheduler.decide(world.now).assignments
+    assert world.groups() == [["p-00", "p-01"]]
+
+
+def test_half_a_gang_that_is_bound_is_completed_in_its_rack(half: tuple[World, Assignment]) -> None:
+    world, first = half
+
+    world.add(*objects(racks("3:a 1:b")), replace(first.pod, spec=replace(first.pod.spec, node_name=first.node)))
+
+    assert [(one.node, one.gang, one.follows) for one in world.decide().assignments] == [("n0", (), "")]
