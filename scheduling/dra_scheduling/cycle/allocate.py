@@ -107,9 +107,9 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
 
 
 def fellows_of(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
-    """Return the other pending members of the pod's gang."""
+    """Return the other pending members of the pod's gang; none if the pod is surplus of a gang without subgroups."""
     job = cluster.jobs.group_of(pod)
-    if job is None or not job.is_gang:
+    if job is None or not job.is_gang or (not job.root.children and cluster.jobs.has_minimum(job)):
         return ()
     return [one for one in cluster.jobs.members(job) if cluster.is_pending(one) and one.key != pod.key]
 

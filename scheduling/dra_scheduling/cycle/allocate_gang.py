@@ -20,7 +20,7 @@ def allocate_gang(
 ) -> tuple[Sequence[Outcome], int]:
     """Return what becomes of pending members, counted in the cluster at once, and the search steps."""
     leader = _awaited_member(cluster, job)
-    if leader and not job.root.is_satisfied(cluster.jobs.counts(job)):
+    if leader and not cluster.jobs.has_minimum(job):
         # A bind has failed, or a restart found only some BindRequests. The others are about to be undone, so members
         # that were bound now would run below the minimum.
         message = f"{job.key} waits until the BindRequests of its last attempt have ended"
@@ -48,6 +48,5 @@ def allocate_gang(
 
 def _awaited_member(cluster: Cluster, job: Job) -> str:
     """Return the name of a member that is being bound while none is bound yet; empty if there is none to wait for."""
-    placed = cluster.jobs.placed(job)
-    needs_several = job.root.minimum > 1 or job.root.children
-    return placed[0].metadata.name if needs_several and placed and not any(pod.spec.node_name for pod in placed) else ""
+    placed = [pod for pod, _ in cluster.jobs.places(job)] if job.root.minimum > 1 or job.root.children else []
+    return "" if any(pod.spec.node_name for pod in placed) else min((pod.metadata.name for pod in placed), default="")

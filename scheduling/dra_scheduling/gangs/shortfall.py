@@ -115,8 +115,8 @@ class NextStep:
             counts = self._counts + Counter(cluster.jobs.leaf_of(job, pod) for pod in self.pods)
             if not self._unit.is_satisfied(counts):
                 return self._too_few(self._unit, counts)
-        for pod in cluster.jobs.placed(job) if self._levels or job.root.children else ():
-            self._anchors.setdefault(cluster.jobs.leaf_of(job, pod), set()).add(cluster.placements.node_of(pod.key))
+        for pod, node in cluster.jobs.places(job) if self._levels or job.root.children else ():
+            self._anchors.setdefault(cluster.jobs.leaf_of(job, pod), set()).add(node)
         self._sort_into_kinds()
         ready = Counter({leaf: sum(map(len, kinds.values())) for leaf, kinds in self._members.items()})
         return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts + ready)

@@ -73,7 +73,7 @@ def required_domains(cluster: Cluster, job: Job) -> dict[str, list[str]] | None:
     levels = levels_of(cluster, job, job.root.constraint) if job.root.constraint.is_set else None
     if not isinstance(levels, Levels) or not levels.required:
         return None
-    running = (cluster.placements.node_of(pod.key) for pod in cluster.jobs.placed(job))
+    running = (node for _, node in cluster.jobs.places(job))
     pinned = {path[: levels.required] for path in paths_of(cluster, levels.labels, running)}
     found: dict[str, list[str]] = {}
     for node in sorted(cluster.nodes):

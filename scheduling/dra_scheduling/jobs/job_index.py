@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from itertools import islice
 
 from msgspec.structs import replace
 
@@ -90,17 +91,27 @@ class JobIndex:
 
     def members(self, job: Job) -> list[Pod]:
         """Return the job's pods in any state, in scheduling order."""
-        key = job.key
-        return self._pods([ObjectKey(key.namespace, key.name)] if key.kind == LONE_POD else self._members.get(key, ()))
+        return self._pods(self._keys(job))
 
     def placed(self, job: Job) -> list[Pod]:
         """Return the members that are bound or being bound, and neither terminating nor finished."""
-        return list(filter(self._is_placed, self.members(job)))
+        return sorted((pod for pod, _ in self.places(job)), key=lambda pod: pod.rank)
+
+    def places(self, job: Job) -> list[tuple[Pod, str]]:
+        """Return the `placed` members with their nodes, in no fixed order."""
+        at = self._placements
+        found = ((at.pods[key], at.node_of(key)) for key in filter(at.is_committed, self._keys(job)))
+        return [one for one in found if not one[0].metadata.is_deleting]
+
+    def has_minimum(self, job: Job) -> bool:
+        """Whether the job is satisfied. Without subgroups, this reads no more placed members than the minimum."""
+        if job.root.children:
+            return job.root.is_satisfied(self.counts(job))
+        return len(list(islice(self._counted(job), job.root.minimum))) == job.root.minimum
 
     def counts(self, job: Job) -> Counter[str]:
         """Return, by leaf, how many members count towards the minimum: those that are placed or have succeeded."""
-        counted = (pod for pod in self.members(job) if self._is_placed(pod) or has_completed(pod))
-        return Counter(self.leaf_of(job, pod) for pod in counted)
+        return Counter(self.leaf_of(job, pod) for pod in self._counted(job))
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
@@ -214,8 +225,16 @@ class JobIndex:
         for watcher in self.watchers if pods else ():
             watcher(pods)
 
-    def _is_placed(self, pod: Pod) -> bool:
-        return self._placements.is_committed(pod.key) and not pod.metadata.is_deleting
+    def _keys(self, job: Job) -> Iterable[ObjectKey]:
+        key = job.key
+        return [ObjectKey(key.namespace, key.name)] if key.kind == LONE_POD else self._members.get(key, ())
+
+    def _counted(self, job: Job) -> Iterator[Pod]:
+        pods, is_committed = self._placements.pods, self._placements.is_committed
+        for key in self._keys(job):
+            pod = pods.get(key)
+            if pod and (has_completed(pod) or (is_committed(key) and not pod.metadata.is_deleting)):
+                yield pod
 
     def _pods(self, keys: Iterable[ObjectKey]) -> list[Pod]:
         return sorted(filter(None, map(self._placements.pods.get, keys)), key=lambda pod: pod.rank)

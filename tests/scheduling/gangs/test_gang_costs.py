@@ -18,25 +18,25 @@ from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedula
 
 # On 42 nodes of 8 GPUs, in ten racks of four nodes and one of two.
 SEARCHES = yaml.safe_load("""
-four in a rack: {g: {min: 4, required: rack}, pods: {p: 4x1}, fits: true, steps: 1}
-all devices: {g: {min: 336}, pods: {p: 336x1}, fits: true, steps: 1}
-more pods than recursion could take: {g: {min: 1100}, pods: {p: 1100x0}, fits: true, steps: 1}
-one node too many: {g: {min: 43}, pods: {p: 43x5}, steps: 1}
-one too many for a rack: {g: {min: 33, required: rack}, pods: {p: 33x1}, steps: 1}
-a leader too many for a rack: {g: {min: 33, required: rack}, pods: {a: {are: 1x1, cpu: 2}, b: 32x1}, steps: 1}
-two kinds that fit only one at a time: {g: {min: 130}, pods: {a: 50x4, b: 80x2}, steps: 1}
-sizes that do not pack: {g: {min: 6, required: rack}, pods: {a: 3x5, b: 3x4}, steps: 1}
-sizes that pack in one way: {g: {min: 8, required: rack}, pods: {a: 4x3, b: 4x5}, fits: true, steps: 1}
-small pods must leave room for large ones: {g: {min: 82}, pods: {a: 40x3, b: 42x5}, fits: true, steps: 1}
+four in a rack: {g: {min: 4, required: rack}, pods: {p: 4x1}, fits: true, steps: 464}
+all devices: {g: {min: 336}, pods: {p: 336x1}, fits: true, steps: 36988}
+more pods than recursion could take: {g: {min: 1100}, pods: {p: {count: 1100}}, fits: true, steps: 121020}
+one node too many: {g: {min: 43}, pods: {p: 43x5}, steps: 15}
+one too many for a rack: {g: {min: 33, required: rack}, pods: {p: 33x1}, steps: 11}
+a leader too many for a rack: {g: {min: 33, required: rack}, pods: {a: {are: 1x1, cpu: 2}, b: 32x1}, steps: 966}
+two kinds that fit only one at a time: {g: {min: 130}, pods: {a: 50x4, b: 80x2}, steps: 21206}
+sizes that do not pack: {g: {min: 6, required: rack}, pods: {a: 3x5, b: 3x4}, steps: 19659}
+sizes that pack in one way: {g: {min: 8, required: rack}, pods: {a: 4x3, b: 4x5}, fits: true, steps: 3918}
+small pods must leave room for large ones: {g: {min: 82}, pods: {a: 40x3, b: 42x5}, fits: true, steps: 16907}
 an easy subgroup must leave a rack to a hard one:
   g: {subgroups: {a: {min: 32}, b: {min: 32}}}
   pods: {a: 32x1 a, b: {are: 32x1 b, selector: {t/rack: r000}}}
   fits: true
-  steps: 1
+  steps: 14434
 affinity to one rack:
-  {g: {min: 33}, pods: {p: {are: 33x1, labels: {a: b}, affinity: &term [{by: t/rack, of: {a: [b]}}]}}, steps: 1}
-anti-affinity by rack: {g: {min: 12}, pods: {p: {are: 12x1, labels: {a: b}, anti: *term}}, steps: 1}
-spread over unequal racks: {g: {min: 33}, pods: {p: {are: 33x8, labels: {a: b}, spread: *term}}, steps: 1}
+  {g: {min: 33}, pods: {p: {are: 33x1, labels: {a: b}, affinity: &term [{by: t/rack, of: {a: [b]}}]}}, steps: 5868}
+anti-affinity by rack: {g: {min: 12}, pods: {p: {are: 12x1, labels: {a: b}, anti: *term}}, steps: 11}
+spread over unequal racks: {g: {min: 33}, pods: {p: {are: 33x8, labels: {a: b}, spread: *term}}, steps: 7056}
 """)
 
 
