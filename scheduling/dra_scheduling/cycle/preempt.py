@@ -49,11 +49,10 @@ class Preemption:
         self._results.clear()
 
     def may_help(self, outcome: Unschedulable) -> bool:
-        """Whether an eviction could help. This costs nothing in a cluster without queues, groups and priorities."""
-        cluster = self._cluster
-        has_ranks = (
-            outcome.pod.spec.priority > cluster.placements.lowest_priority or cluster.queues or any(cluster.jobs)
-        )
+        """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
+        cluster, jobs = self._cluster, self._cluster.jobs
+        lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
+        has_ranks = cluster.queues or any(jobs) or jobs.job_of(outcome.pod).priority > lowest
         return bool(
             has_ranks
             and self.settings.mode is not EvictionMode.OFF

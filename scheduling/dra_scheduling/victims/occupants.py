@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import held_by
-from dra_scheduling.jobs.job import LONE_POD
+from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -53,12 +53,18 @@ class Occupant:
             _tenure(cluster, pod), job.queue, job.priority, job.is_preemptible, bool(job.preemptibility)
         )
         self.is_grouped = job.key.kind != LONE_POD
+        self.leaf = cluster.jobs.leaf_of(job, pod) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
 
     @property
     def is_leaving(self) -> bool:
         """Whether it goes in any case."""
         return self.standing.tenure is Tenure.LEAVING
+
+    @property
+    def is_placed_member(self) -> bool:
+        """Whether it counts towards the minimum of a group."""
+        return self.is_grouped and self.standing.tenure >= Tenure.RUNNING
 
     @property
     def claims(self) -> list[ResourceClaim]:
@@ -90,6 +96,8 @@ class Occupants:
         self.cluster = cluster
         self.on: dict[str, list[Occupant]] = {}
         self.by_uid: dict[str, Occupant] = {}
+        self.groups: dict[JobKey, dict[str, set[Occupant]]] = {}
+        """The members of each group that count towards its minimum, by leaf."""
         self.standings = Counter[Standing]()
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
@@ -121,6 +129,10 @@ class Occupants:
         """Return those of the pods that take room on a known node."""
         return [one for pod in pods if (one := self.by_uid.get(pod.metadata.uid)) is not None]
 
+    def has_fellows(self, one: Occupant) -> bool:
+        """Whether other members of its job are placed too."""
+        return one.is_grouped and sum(map(len, self.groups.get(one.job.key, {}).values())) > 1
+
     def _touch(self, node: str) -> None:
         if node in self.on:
             self._stale.add(node)
@@ -130,19 +142,39 @@ class Occupants:
 
     def _drop(self, node: str) -> None:
         self.shared_pools.pop(node, None)
-        for table in self._tables.values():
-            table.pop(node, None)
+        self._drop_entries(node)
         for one in self.on.pop(node, ()):
             del self.by_uid[one.pod.metadata.uid]
+            if one.is_placed_member:
+                self.groups[one.job.key][one.leaf].remove(one)
+                self._group_changed(one.job.key)
             self.standings[one.standing] -= 1
             if not self.standings[one.standing]:
                 del self.standings[one.standing]
+
+    def _drop_entries(self, node: str) -> None:
+        for table in self._tables.values():
+            table.pop(node, None)
+
+    def _group_changed(self, key: JobKey) -> None:
+        """Forget an empty group, and what is cached about the only member of one, since `has_fellows` changes."""
+        leaves = self.groups[key].values()
+        size = sum(map(len, leaves))
+        if not size:
+            del self.groups[key]
+        elif size == 1:
+            self._drop_entries(next(one.node for leaf in leaves for one in leaf))
 
     def _read(self, node: str) -> None:
         cluster = self.cluster
         found = self.on[node] = [Occupant(cluster, pod, node) for pod in cluster.placements.pods_on(node)]
         self.by_uid.update({one.pod.metadata.uid: one for one in found})
         self.standings.update([one.standing for one in found])
+        for one in found:
+            if one.is_placed_member:
+                if one.job.key in self.groups:
+                    self._group_changed(one.job.key)
+                self.groups.setdefault(one.job.key, {}).setdefault(one.leaf, set()).add(one)
         pools = cluster.pools.on_node(cluster.nodes[node].place)
         if shared := frozenset(pool.key for pool in pools if cluster.pools.is_shared(pool.key)):
             self.shared_pools[node] = shared

@@ -37,7 +37,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, pod.spec.preemption_policy
+        policy = job.preemption_policy or pod.spec.preemption_policy
+        return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
 
     @property
     def count(self) -> int:

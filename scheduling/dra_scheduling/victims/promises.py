@@ -1,5 +1,6 @@
 """Turns the result of a search into promises, and says when promises no longer hold."""
 
+from collections import Counter
 from collections.abc import Sequence
 
 from msgspec.structs import replace
@@ -49,7 +50,7 @@ def promised(cluster: Cluster, found: Victims, now: float) -> list[Assignment]:
 def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
     """Whether the promises of one job have expired, have lost a node or a member, or wait for a pod that stays."""
     job = cluster.jobs.job_of(promises[0].assignment.pod)
-    counts = cluster.jobs.counts(job)
+    counts = cluster.jobs.counts(job) if job.is_gang else Counter[str]()
     counts.update(cluster.jobs.leaf_of(job, one.assignment.pod) for one in promises)
     terms = [one.assignment.promise for one in promises if one.assignment.promise]
     awaited = (uid for one in terms for uid in one.awaited if cluster.placements.takes_room(uid))

@@ -1,6 +1,5 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
-from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
@@ -80,7 +79,9 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
     units: list[Unit] = []
     groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
     for one, tier in candidates:
-        is_single = one.job.disruption is DisruptionMode.SINGLE and tier.tenure is Tenure.RUNNING
+        is_single = (
+            one.job.disruption is DisruptionMode.SINGLE if tier.tenure is Tenure.RUNNING else not one.job.is_gang
+        )
         if tier == FREE or not one.is_grouped or is_single:
             units.append(Unit((one,), tier))
         else:
@@ -92,33 +93,32 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
 
 def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:
     """Yield the youngest candidates as surplus for as long as the minimum holds, and the whole job for the others."""
-    jobs, job = occupants.cluster.jobs, candidates[0].job
-    is_nominated = tier.tenure is Tenure.NOMINATED
-    everyone = sorted(occupants.of(jobs.members(job)), key=lambda one: one.started)
-    members = [
-        one for one in everyone if not one.is_leaving and (one.standing.tenure is Tenure.NOMINATED) == is_nominated
-    ]
-    if is_nominated or job.disruption is DisruptionMode.ALL:
-        yield Unit(tuple(members), tier)
+    job = candidates[0].job
+    if tier.tenure is Tenure.NOMINATED:
+        members = occupants.of(occupants.cluster.jobs.members(job))
+        yield Unit(_in_order(one for one in members if one.standing.tenure is Tenure.NOMINATED), tier)
         return
-    leaves = {one: jobs.leaf_of(job, one.pod) for one in members}
-    counts, gone = Counter(leaves.values()), set[Occupant]()
-    for one in sorted(candidates, key=lambda one: (one.started, one.pod.key), reverse=True):
-        if one in gone:
+    leaves = occupants.groups[job.key]
+    counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
+    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_fellows(candidates[0])
+    for one in reversed(_in_order(candidates)) if has_surplus and job.root.is_satisfied(counts) else ():
+        broken = _broken_by(job.root, counts, one.leaf)
+        if one in gone or broken is job.root:
             continue
-        broken = _broken_by(job.root, counts, leaves[one])
-        if broken is job.root or not job.root.is_satisfied(counts):
-            continue
-        names = set() if broken is None else {leaf.name for leaf in broken.leaves()}
-        together = [other for other in members if leaves[other] in names] if names else [one]
-        counts.subtract(leaves[other] for other in together if other not in gone)
-        gone.update(together)
-        yield Unit(tuple(together), tier, is_surplus=True)
+        together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
+        for other in together - gone:
+            counts[other.leaf] -= 1
+        gone |= together
+        yield Unit(_in_order(together), tier, is_surplus=True)
     if not gone.issuperset(candidates):
-        yield Unit(tuple(members), tier)
+        yield Unit(_in_order(one for pods in leaves.values() for one in pods), tier)
 
 
-def _broken_by(root: MemberGroup, counts: Counter[str], leaf: str) -> MemberGroup | None:
+def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:
+    return tuple(sorted(pods, key=lambda one: (one.started, one.pod.metadata.name)))
+
+
+def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:
     """Return the highest group that falls below its minimum if the leaf loses a pod."""
     fewer = {**counts, leaf: counts[leaf] - 1}
     return next((group for group in root.walk() if group.is_satisfied(counts) and not group.is_satisfied(fewer)), None)

@@ -132,7 +132,7 @@ class Candidates:
         tier = min([self._tiers[one.standing] for one in pods], default=FREE)
         if tier == FREE:
             return Cost()
-        jobs = max(count - sum([one.is_grouped for one in pods]), 0)
+        jobs = max(count - sum(map(self._occupants.has_fellows, pods)), 0)
         priorities = sum(sorted([one.standing.priority for one in pods])[:count])
         return Cost(0, tier, count, jobs, priorities, -sorted([one.started for one in pods])[-count])
 

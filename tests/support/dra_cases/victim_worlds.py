@@ -27,7 +27,7 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read
 
 NOW = seconds_of(SOON) - 10
-OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "r", "uid": "r", "controller": True}
+OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": True}
 LABELS = {"budget": "budget", "queue": "kai.scheduler/queue", "is": "kai.scheduler/preemptibility"}
 
 
@@ -54,7 +54,7 @@ def _pod(name: str, said: Json, taken: Counter[str]) -> Json:
             **said.get("status", {}),
         }
     if said.get("moves"):
-        found["metadata"] = {"ownerReferences": [OWNER]}
+        found["metadata"] = {"ownerReferences": [{**OWNER, "name": name, "uid": f"owner-{name}"}]}
     if count := found.pop("gpus", 0):
         found["wants"] = {"requests": [{"name": "r", "count": count}]}
         if node:
