@@ -103,7 +103,7 @@ class JobTurns:
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
             fellows = filter(self._pods.queue.may_try, fellows_of(self.cluster, pod))
-            found, steps = self._decide((pod, *fellows), budget, now)
+            found, steps = self._with_held_places((pod, *fellows), budget, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
@@ -117,6 +117,15 @@ class JobTurns:
             # The minimum was met without it, so it has another turn as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
+
+    def _with_held_places(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
+        """Decide about a job, with the places free that consolidation holds for it."""
+        lent = self._promises.moves.lend(pods)
+        try:
+            return self._decide(pods, budget, now)
+        finally:
+            if lent and self._promises.moves.take_back(lent, pods):
+                self._promises.has_released = True
 
     def _decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""

@@ -1,6 +1,6 @@
 """The life of promises in the loop: made, waited for, and replaced by a placement or withdrawn.
 
-The promises themselves are in the cluster, which also reads them from BindRequests, so nothing here outlives a call.
+The promises themselves are in the cluster, which also reads them from BindRequests.
 """
 
 from collections.abc import Iterable, Sequence
@@ -12,6 +12,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS
 from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.held_moves import HeldMove, HeldMoves
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.model.claims import ResourceClaim
@@ -19,7 +20,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import Tenure
-from dra_scheduling.victims.promises import is_void, promised
+from dra_scheduling.victims.promises import expiry, is_void, promised
 from dra_scheduling.victims.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
 
@@ -32,8 +33,9 @@ MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMA
 class PromisedJobs:
     """Gathers what happens to promises during one call of `decide`."""
 
-    def __init__(self, cluster: Cluster, pods: PendingPods, reporter: CycleReporter) -> None:
+    def __init__(self, cluster: Cluster, pods: PendingPods, reporter: CycleReporter, moves: Iterable[HeldMove]) -> None:
         self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
+        self.moves = HeldMoves(cluster, moves)
         self._made: dict[str, Assignment] = {}
         self._withdrawn: dict[str, Assignment] = {}
         self.retries: dict[str, float] = {}
@@ -88,7 +90,9 @@ class PromisedJobs:
         """Promise the victims' place to the job, and return what its pods wait for."""
         displaced = self.held_by(one.pod for one in found.pods if one.standing.tenure is Tenure.NOMINATED)
         self.withdraw(displaced)
-        for assignment in promised(self._cluster, found, now):
+        until = expiry(found, now)
+        self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())
+        for assignment in promised(self._cluster, found, until):
             self._placements.promise(as_promise(assignment))
             self._made[assignment.pod.metadata.uid] = assignment
         return self._waiting(pods)

@@ -96,7 +96,7 @@ class Scheduler:
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
         self._late: list[tuple[Event, float]] = []
-        self._promises = PromisedJobs(self.cluster, self._pods, reporter)
+        self._promises = PromisedJobs(self.cluster, self._pods, reporter, known.moves)
         self._preemption = Preemption(self.cluster, settings.eviction, self._promises, known.paused_searches)
         self._turns = JobTurns(
             self.cluster,
@@ -155,6 +155,7 @@ class Scheduler:
         if self._provisioner is not None and self._provisioner.has_doubtful:
             return AT_ONCE
         parts = (
+            self._promises.moves,
             self._pods.queue,
             self._shares,
             self._provisioner,
@@ -201,6 +202,7 @@ class Scheduler:
             vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),
             promises=self.cluster.placements.promised(),
+            moves=self._promises.moves.state,
             paused_searches=dict(self._preemption.paused),
             allocations=self.cluster.claims.assumed(),
             node_claims=self.cluster.inventory.assumed(),
@@ -246,17 +248,22 @@ class Scheduler:
                 self._pods.not_written(pod, uid, now)
             case NodeClaimWrite():
                 self._node_claim_written(event, now)
-            case LeadershipChanged(is_leading):
-                self._is_leading = is_leading
-                self._stale.take_over()
-                if is_leading and self._provisioner is not None:
-                    self._provisioner.begin()
+            case LeadershipChanged():
+                self._lead(event)
             case DisruptionWrites(created) if self._disruptor is not None:
                 self._disruptor.written(created)
             case DecideDuration(seconds) if self._has_looked and self._disruptor is not None:
                 self._disruptor.took(seconds)
             case _:
                 pass
+
+    def _lead(self, event: LeadershipChanged) -> None:
+        self._is_leading = event.is_leading
+        self._stale.take_over()
+        if event.is_leading:
+            if self._provisioner is not None:
+                self._provisioner.begin()
+            self._promises.moves.rebuild()
 
     def _changed(self, value: KubernetesObject, now: float) -> None:
         before = self._pods.replaced(value)
@@ -293,7 +300,7 @@ class Scheduler:
 
     def _let_in(self, now: float) -> None:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
-        if self._promises.has_released and self._plan is None:
+        if self._plan is None and (self._promises.moves.expire(now) or self._promises.has_released):
             self._promises.has_released = False
             self._retry(RELEASED, now)
         openings = self.cluster.topology.openings

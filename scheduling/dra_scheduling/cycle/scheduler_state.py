@@ -10,6 +10,7 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
+from dra_scheduling.cycle.held_moves import HeldMove
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.preempt import PausedSearch
@@ -88,6 +89,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
+    moves: tuple[HeldMove, ...] = ()
     paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)

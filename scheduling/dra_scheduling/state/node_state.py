@@ -89,6 +89,7 @@ class NodeState:
     """
 
     __slots__ = (
+        "_held",
         "_offer",
         "_signature",
         "allocatable",
@@ -106,6 +107,7 @@ class NodeState:
     def __init__(self, node: Node, charges: dict[str, PodCharge]) -> None:
         self.charges = charges
         """By pod uid. The dictionary may be older than the node: pods can be seen before the node they are on."""
+        self._held: dict[str, PodCharge] = {}
         self.update(node)
 
     def update(self, node: Node) -> None:
@@ -118,7 +120,7 @@ class NodeState:
         self._signature: NodeSignature | None = None
         self.free = dict(self.allocatable)
         self.surplus = (0, 0)
-        for charge in self.charges.values():
+        for charge in (*self.charges.values(), *self._held.values()):
             self._subtract(charge)
         self.migrating = migrating_resources(self.charges.values(), self.offered)
 
@@ -138,6 +140,14 @@ class NodeState:
         self._subtract(charge)
         if not (self.offered.issuperset(charge.from_plugin) and self.offered.isdisjoint(charge.from_dra)):
             self.migrating = migrating_resources(self.charges.values(), self.offered)
+
+    def hold(self, name: str, charge: PodCharge | None) -> None:
+        """Keep room for a pod that does not exist yet, or with None give it back."""
+        if name in self._held:
+            self.give_back(self._held.pop(name))
+        if charge is not None:
+            self._held[name] = charge
+            self._subtract(charge)
 
     def give_back(self, charge: PodCharge) -> None:
         """Give back the room of a pod that was taken out of `charges`."""

@@ -59,10 +59,16 @@ def rooms_of(occupants: Occupants, demand: PodDemand, nodes: Iterable[str]) -> d
 
 def is_spare(occupants: Occupants, demand: PodDemand) -> bool:
     """Whether the free resources of all nodes together would meet the demand."""
-    rooms = [room.spare for room in rooms_of(occupants, demand, occupants.on).values()]
-    # Devices sort first, and are what is short most often. The sums are rounded because they add up fractions.
-    names = sorted(set[str]().union(*rooms), key=DEVICES.__ne__)
-    return all(round(sum([room.get(name, 0) for room in rooms]), 6) >= demand.count for name in names)
+    known: dict[str, NodeCounts] = occupants.table((demand.classes, demand.shares_claims))
+    rooms_of(occupants, demand, occupants.on.keys() - known.keys())
+    rooms = [room.spare for room in known.values()]
+
+    def suffices(name: str) -> bool:
+        parts = [room[name] for room in rooms if name in room]
+        return not parts or round(sum(parts), 6) >= demand.count
+
+    # Devices come first because they are short most often.
+    return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
 
 
 class RoomBound:

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, PoolKey
@@ -79,6 +80,11 @@ class Occupant:
         if (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
             allocations += [intent.allocation for intent in commitment.intents]
         return frozenset([device for one in allocations for device in held_by("", one).everything])
+
+    @property
+    def size(self) -> int:
+        """The number of its devices, from DRA or from a device plugin."""
+        return len(self.devices) or sum(amount for name, amount in self.gain.items() if is_extended_name(name))
 
     @cached_property
     def gain(self) -> Mapping[str, int]:

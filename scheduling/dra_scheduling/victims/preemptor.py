@@ -6,6 +6,7 @@ from collections.abc import Collection, Hashable, Mapping, Sequence
 import msgspec
 
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
@@ -15,7 +16,6 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
 
-OVER_LIMIT = frozenset({"OverLimit", "NonPreemptibleOverQuota"})
 COUNTED_CLASSES = 4
 """Of a gang's classes of pods, so many get a bound of their own."""
 
@@ -87,7 +87,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preempto
         classes=tuple(dict.fromkeys(classes)),
         demands=tuple(demands),
         domains=_domains(cluster, job) if job.is_gang else None,
-        is_over_limit=any(one.reason in OVER_LIMIT for one in refused[0].reasons),
+        is_over_limit=any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons),
     )
 
 

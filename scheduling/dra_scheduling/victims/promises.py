@@ -18,13 +18,18 @@ LONGEST_GRACE_SECONDS = 365 * 86_400
 MARGIN_SECONDS = 60.0
 
 
-def promised(cluster: Cluster, found: Victims, now: float) -> list[Assignment]:
+def expiry(found: Victims, now: float) -> float:
+    """Return until when the victims are waited for, in seconds since 1970."""
+    return max([now, *(_end_of(one.pod, now) for one in found.pods)]) + MARGIN_SECONDS
+
+
+def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
     """Return the assignments with their promises. Nominations among the victims must have been withdrawn before.
 
     A victim is listed by the first member on its node, and by the first of all if there is none.
     """
     pods = [one for one in found.pods if one.standing.tenure is not Tenure.NOMINATED]
-    expires = time_of(max([now, *(_end_of(one.pod, now) for one in pods)]) + MARGIN_SECONDS)
+    expires = time_of(until)
     first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
     parts: list[list[Occupant]] = [[] for _ in found.assignments]
     for one in sorted(pods, key=lambda one: one.pod.key):
@@ -32,7 +37,7 @@ def promised(cluster: Cluster, found: Victims, now: float) -> list[Assignment]:
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments)) if len(parts) > 1 else ()
 
     def promise(part: list[Occupant]) -> BindPromise:
-        awaited = [one for one in part if _is_leaving(cluster, one.pod.metadata.uid)]
+        awaited = [one for one in part if is_leaving(cluster, one.pod.metadata.uid)]
         return BindPromise(
             reason=found.reason,
             victims=tuple(
@@ -40,7 +45,9 @@ def promised(cluster: Cluster, found: Victims, now: float) -> list[Assignment]:
             ),
             awaited=tuple(one.pod.metadata.uid for one in awaited),
             victim_claims=tuple(sorted({str(claim.key) for one in part for claim in one.claims})),
-            destinations=found.destinations if part is parts[0] else (),
+            destinations=tuple(
+                sorted({place.node for one in part if (place := found.moves.get(one.pod.metadata.uid))})
+            ),
             expires=expires,
         )
 
@@ -58,11 +65,12 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
         not job.root.is_satisfied(counts)
         or any(one.assignment.node not in cluster.nodes for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
-        or not all(_is_leaving(cluster, uid) for uid in awaited)
+        or not all(is_leaving(cluster, uid) for uid in awaited)
     )
 
 
-def _is_leaving(cluster: Cluster, uid: str) -> bool:
+def is_leaving(cluster: Cluster, uid: str) -> bool:
+    """Whether the pod is terminating, or the victim of a promise."""
     return cluster.placements.is_terminating(uid) or cluster.placements.is_victim(uid)
 
 

@@ -79,20 +79,24 @@ class Trials:
                 self._statement.assume(outcome)
             return True
 
-    def move(self, placed: Iterable[Assignment], victims: Iterable[Occupant], nodes: Collection[str]) -> dict[str, str]:
-        """Return, by a victim's UID, the node that takes its replacement once the job is placed, if one does."""
+    def move(
+        self, placed: Iterable[Assignment], victims: Sequence[Pod], nodes: Collection[str] | None = None
+    ) -> dict[str, Assignment]:
+        """Return, by a victim's UID, the place of its replacement once the job is placed, if there is one."""
         jobs: dict[JobKey, list[Pod]] = {}
-        for one in sorted(victims, key=lambda one: -len(one.devices)):
-            jobs.setdefault(one.job.key, []).append(one.pod)
-        found: dict[str, str] = {}
+        found: dict[str, Assignment] = {}
+        self.steps += EVICTION_STEPS * len(victims)
         with self.undone():
+            for pod in victims:
+                jobs.setdefault(self._cluster.jobs.job_of(pod).key, []).append(pod)
+                self._statement.evict(pod, EvictedAs.GONE)
             for assignment in placed:
                 self._statement.assume(assignment)
             for pods in jobs.values():
                 uids = {pod.key: pod.metadata.uid for pod in pods}
                 pending = [self._statement.recreate(pod) for pod in pods]
                 while pending and (assignments := self._place(pending, nodes)):
-                    found |= {uids[one.pod.key]: one.node for one in assignments}
+                    found |= {uids[one.pod.key]: one for one in assignments}
                     pending = [pod for pod in pending if uids[pod.key] not in found]
         return found
 
@@ -111,7 +115,7 @@ class Trials:
             return NO_FIT
         return found if isinstance(found, Refusal) else found.refusal
 
-    def _place(self, pods: Sequence[Pod], nodes: Collection[str]) -> tuple[Assignment, ...]:
+    def _place(self, pods: Sequence[Pod], nodes: Collection[str] | None) -> tuple[Assignment, ...]:
         # One hard placement must leave steps for trying more victims, which may make it easy.
         budget = replace(self._budget, steps=self.limit // 4)
         found = place_job(self._cluster, self._statement, pods, budget, nodes)

@@ -3,7 +3,7 @@
 import heapq
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from itertools import groupby
+from itertools import groupby, islice
 from math import inf
 
 from dra_scheduling.basics.reasons import Refusal
@@ -18,6 +18,8 @@ from dra_scheduling.victims.units import FREE, Cost, Unit, units_of
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
 BIND_SECONDS = 2.0
+LIMIT_VICTIMS = 32
+"""For each pod that a limit refuses, so many pods on other nodes are candidates."""
 Domain = Collection[str]
 
 
@@ -33,8 +35,12 @@ class Candidates:
         """Why pods stay whose standing would allow an eviction."""
         self.retry_at = now + BIND_SECONDS if BEING_BOUND in rights.verdicts.values() else inf
         """When the first protection ends by itself."""
+        self.is_complete = True
+        """Whether no possible victim is left out."""
         self._anywhere = [one for one in self._holders_for_any_node() if one.standing in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
+        remote = [*self._anywhere, *self._on_shared_pools]
+        self._first_remote = heapq.nsmallest(1, remote, key=lambda one: self._cheapest((one,), 1))
         self._started: dict[object, float] = {}
 
     def domains(self) -> Iterator[tuple[Cost, Domain]]:
@@ -86,11 +92,11 @@ class Candidates:
         """Yield single nodes. A node is counted only once its first victim could be the best of all."""
         key = frozenset(self._tiers.items())
         rough: dict[str, tuple[Cost, str]] = self._occupants.table(key)
-        is_local = not (self._anywhere or self._on_shared_pools)
+        is_local = not self._first_remote
         counted: dict[str, Cost | Refusal] = self._occupants.table((key, self._preemptor.demands)) if is_local else {}
         heap: list[tuple[Cost, str]] = []
         for node in self._occupants.on:
-            known = counted.get(node) if is_local else Cost()
+            known = counted.get(node) if is_local else self._cheapest([*self._local((node,)), *self._first_remote], 1)
             if known is None:
                 heap.append(rough.get(node) or rough.setdefault(node, (self._first_victim(node), node)))
             elif isinstance(known, Cost):
@@ -116,7 +122,7 @@ class Candidates:
         bound, tiers = RoomBound(self._occupants, self._preemptor.demands[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
         if bound.is_met:
-            return Cost() if self._anywhere or self._on_shared_pools else self._cheapest(pods, 1)
+            return self._cheapest([*pods, *self._first_remote], 1)
         paid: list[Occupant] = []
         for tier, group in groupby(pods, key=lambda one: tiers[one.standing]):
             some = list(group)
@@ -160,7 +166,19 @@ class Candidates:
             if claim is not None and READ_WRITE_ONCE_POD in claim.spec.access_modes:
                 yield from self._occupants.of(use.pod for use in volumes.uses_of(entry.key))
         if self._preemptor.is_over_limit:
-            yield from self._occupants.by_uid.values()
+            yield from self._first_under_limit()
+
+    def _first_under_limit(self) -> Iterator[Occupant]:
+        """Yield the first victims, with and without devices, that count towards the same limits as the job."""
+        path, tiers = self._cluster.queues.path, self._tiers
+        root = path(self._preemptor.job.queue)[-1:]
+        related = {standing for standing in tiers if path(standing.queue)[-1:] == root}
+        pods = [one for one in self._occupants.by_uid.values() if one.standing in related]
+        pods.sort(key=lambda one: (tiers[one.standing], -one.started, one.pod.metadata.uid))
+        most = LIMIT_VICTIMS * self._preemptor.count
+        self.is_complete = len(pods) <= most
+        yield from pods[:most]
+        yield from islice((one for one in pods if one.size and not one.is_leaving), most)
 
     def _protection(self, unit: Unit) -> str:
         if unit.tier == FREE:

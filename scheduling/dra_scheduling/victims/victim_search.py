@@ -28,14 +28,14 @@ NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not 
 
 
 class Victims(msgspec.Struct, frozen=True, kw_only=True):
-    """With these `pods` gone, the job has these `assignments`. Moved pods fit on the `destinations`."""
+    """With these `pods` gone, the job has these `assignments`. `moves` has the new places of victims, by UID."""
 
     reason: str
     pods: Sequence[Occupant]
     assignments: tuple[Assignment, ...]
     cost: Cost
     violating: frozenset[Occupant]
-    destinations: tuple[str, ...] = ()
+    moves: Mapping[str, Assignment]
 
 
 class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
@@ -60,14 +60,11 @@ class VictimSearch:
     ) -> None:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
         self._candidates = Candidates(occupants, preemptor, rights, now)
+        self._on = occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
-        self._is_proof = preemptor.is_monotone
-        promises = occupants.cluster.placements.promised() if self._is_moving else ()
-        # The room that moved pods are about to take is in no account, so a second move stays clear of it.
-        taken = {node for one in promises if one.assignment.promise for node in one.assignment.promise.destinations}
-        self._open_nodes = occupants.on.keys() - taken if taken else occupants.on.keys()
+        self._is_proof = preemptor.is_monotone and self._candidates.is_complete
 
     def run(self, skip: int = 0) -> Victims | NoVictims:
         """Return the cheapest victims that were found, leaving out the first `skip` domains."""
@@ -80,18 +77,18 @@ class VictimSearch:
                 break
             if is_enough:
                 return self._failure(searched=number)
-            result = self._in_domain([node for node in nodes if node in self._open_nodes], least)
+            result = self._in_domain(nodes, least)
             if isinstance(result, Victims):
                 found.append(result)
             else:
                 self._candidates.refused.append((nodes, result))
         return min(found, key=lambda one: one.cost) if found else self._failure()
 
-    def _in_domain(self, nodes: Sequence[str], least: Cost) -> Victims | Refusal:
+    def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
         bounds = self._candidates.bounds(nodes)
         search = DomainSearch(self._trials, frozenset(nodes), bounds)
         units = self._by_budgets(self._candidates.units(bounds[0].nodes))
-        self._trials.steps += UNIT_STEPS * len(units)
+        self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
         if bound := search.unmet_bound(units):
             return bound.shortage()
         if not units:
@@ -172,12 +169,12 @@ class VictimSearch:
         if offenders := self._offenders(solution.units):
             return offenders
         pods = occupants_of(solution.units)
-        moves: dict[str, str] = {}
+        moves: dict[str, Assignment] = {}
         if self._is_moving:
-            moved = [one for one in pods if not one.is_leaving]
+            moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
             with self._trials.undone():
-                self._trials.evict_only(pods)
-                moves = self._trials.move(solution.assignments, moved, self._open_nodes)
+                self._trials.evict_only(one for one in pods if one.is_leaving)
+                moves = self._trials.move(solution.assignments, [one.pod for one in moved])
             if stuck := {one for one in moved if one.pod.metadata.uid not in moves}:
                 return {unit: "without another place" for unit in solution.units if stuck.intersection(unit.occupants)}
         violating = frozenset(self._budgets.violations(pods))
@@ -187,7 +184,7 @@ class VictimSearch:
             assignments=solution.assignments,
             cost=cost_of(solution.units, len(violating)),
             violating=violating,
-            destinations=tuple(sorted(set(moves.values()))),
+            moves=moves,
         )
 
     def _failure(self, searched: int = 0) -> NoVictims:

@@ -1,4 +1,46 @@
 plugin: DefaultPreemption
 cases:
-- line: [268, 269, 270, 271, 272, 273, 274, 275, 276, 277, 278, 279, 280, 281, 282, 283, 284, 285]
-  notOffered: Preemption is not offered yet. A pod of higher priority is decided first, but evicts nobody.
+- line: 268
+  shownBy: "scheduling/victims/preemption.yaml::the node whose most important victim is least important"
+- line: 269
+  shownBy: "scheduling/victims/preemption.yaml::equal and higher priorities stay"
+- line: 270
+  shownBy: "scheduling/victims/preemption.yaml::a small pod of low priority is put back"
+- line: 271
+  shownBy: "scheduling/victims/preemption.yaml::mixed sizes and priorities"
+- line: 272
+  shownBy: "scheduling/victims/preemption.yaml::the later start goes first"
+- line: 273
+  shownBy: "scheduling/victims/preemption.yaml::the pod whose anti-affinity is in the way"
+- line: 274
+  shownBy: "scheduling/victims/preemption.yaml::spread is met by an eviction"
+- line: 275
+  shownBy: "scheduling/victims/preemption.yaml::nodes that would refuse the pod anyway lose nobody"
+- line: 276
+  shownBy:
+  - "scheduling/victims/preemption.yaml::best effort violates the budget once"
+  - "scheduling/victims/preemption.yaml::a disrupted pod is not counted again"
+- line: 277
+  decidedOtherwise: There is no random sample of nodes. They are searched by a lower bound of their cost.
+- line: 278
+  shownBy: "scheduling/victims/preemption.yaml::a budget comes before priority"
+- line: 279
+  shownBy:
+  - "scheduling/victims/preemption.yaml::fewer victims win, also with negative priorities"
+  - "scheduling/victims/preemption.yaml::the smaller sum of priorities wins"
+- line: 280
+  decidedOtherwise: Any terminating pod is used before a new victim. A nomination ends with its node or its time.
+- line: 281
+  shownBy:
+  - "scheduling/victims/preemption.yaml::preemptionPolicy Never"
+  - "scheduling/victims/preemption.yaml::the node whose most important victim is least important"
+- line: 282
+  shownBy:
+  - "scheduling/victims/test_promise_lifecycle.py::test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backoff_is_over"
+  - "scheduling/victims/preemption.yaml::a terminating pod is used before a new victim"
+- line: 283
+  decidedOtherwise: A pod that is being bound is a victim only once it is bound. A nomination is withdrawn in memory.
+- line: 284
+  shownBy: "scheduling/victims/preemption.yaml::a budget comes before priority"
+- line: 285
+  shownBy: "scheduling/victims/preemption.yaml::the cpu that a victim's claim takes of the node is freed"

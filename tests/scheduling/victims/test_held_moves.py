@@ -1,0 +1,53 @@
+"""The place that consolidation finds for a moved pod is kept for its replacement."""
+
+import pytest
+
+from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.model.pods import Pod
+
+
+@pytest.fixture(params=["gpus", "cpu"])
+def resource(request: pytest.FixtureRequest) -> str:
+    return str(request.param)
+
+
+@pytest.fixture(params=["running", "restarted", "replayed"])
+def world(request: pytest.FixtureRequest, resource: str) -> VictimWorld:
+    """Pod l is moved from b to a for h, and a rival wants the room on a."""
+    pods = {"bare": {"runs": "a", resource: 2}, "l": {"runs": "b", resource: 2, "moves": True}, "h": {resource: 3}}
+    nodes = {name: {resource: 4} for name in "ab"}
+    found = VictimWorld(objects_of({"nodes": nodes, "pods": pods, "quotas": {"default-queue": 8}}))
+    found.run()
+    assert found.victims == ["l"]
+    if request.param == "restarted":
+        found = VictimWorld(list(found.objects.values()))
+        found.victims = ["l"]
+    elif request.param == "replayed":
+        before = found.scheduler
+        found.scheduler = Scheduler(before.settings, objects=found.objects.values(), state=before.state)
+    found.put(*objects_of({"pods": {"rival": {resource: 2}}}))
+    found.run()
+    return found
+
+
+def test_the_replacement_gets_the_place_although_it_comes_late(world: VictimWorld, resource: str) -> None:
+    world.finish_evictions()
+    world.run(30)
+    world.put(*objects_of({"pods": {"z": {resource: 2, "moves": True, "replaces": "l"}}}))
+    world.run()
+    assert world.placed == {"h": "b", "z": "a"}
+    assert not world.scheduler.state.moves
+
+
+def test_without_a_replacement_the_place_is_free_again_in_time(world: VictimWorld) -> None:
+    world.finish_evictions()
+    world.run()
+    world.run(90)
+    assert world.placed == {"h": "b", "rival": "a"}
+
+
+def test_the_place_is_free_at_once_if_the_victim_stays(world: VictimWorld) -> None:
+    world.remove(Pod, "h")
+    world.run()
+    assert not world.scheduler.state.moves

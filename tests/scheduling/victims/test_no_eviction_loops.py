@@ -1,0 +1,62 @@
+"""Random jobs arrive, and every victim is created again. `DRA_LOOP_WORLDS=500` is the long run."""
+
+import os
+from random import Random
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.shorthand import Json
+from dra_builders.values import reserved_for
+from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claims import ResourceClaimStatus
+from dra_scheduling.model.ids import ObjectKey
+
+WORLDS = int(os.environ.get("DRA_LOOP_WORLDS", "25"))
+
+
+def bind(world: VictimWorld) -> None:
+    cluster = world.scheduler.cluster
+    for name, node in world.placed.items():
+        pod, claim = cluster.pod(ObjectKey("default", name)), cluster.claims.get(ObjectKey("default", f"{name}-gpu"))
+        assert pod is not None
+        assert claim is not None
+        allocation = world.requests[name].spec.resource_claim_allocations[0].allocation
+        assert all(len(cluster.ledger.holders(one.device_id)) == 1 for one in allocation.devices.results)
+        world.put(replace(claim, status=ResourceClaimStatus(allocation=allocation, reserved_for=(reserved_for(pod),))))
+        world.put(replace(pod, spec=replace(pod.spec, node_name=node)))
+        world.remove(BindRequest, name)
+
+
+def cycle(world: VictimWorld, pods: Json) -> list[str]:
+    """Decide, bind, and replace the victims; return them."""
+    world.run(20)
+    bind(world)
+    world.finish_evictions()
+    victims, world.victims = sorted(set(world.victims)), []
+    again = {f"{name}x": pods[name] for name in victims}
+    pods |= again
+    world.put(*objects_of({"pods": again}))
+    return victims
+
+
+@pytest.mark.parametrize("seed", range(WORLDS))
+def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
+    random = Random(seed)
+    nodes = {f"n{number}": {"gpus": 4} for number in range(random.randint(1, 3))}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {name: random.randint(0, 4) for name in "pqr"}}))
+    pods: Json = {}
+    for job in range(8):
+        size, queue = random.choice((1, 1, 2, 3)), random.choice("pqr")
+        pod = {"gpus": random.randint(1, 3), "priority": random.randint(0, 2), "group": f"g{job}"}
+        members = {f"g{job}-{number}": {**pod, "moves": True, "replaces": job} for number in range(size)}
+        pods |= members
+        world.put(
+            *objects_of({"groups": {f"g{job}": {"min": random.randint(1, size), "queue": queue}}, "pods": members})
+        )
+        cycle(world, pods)
+    rounds = [cycle(world, pods) for _ in range(20)]
+    assert not any(rounds[-10:]), rounds
+    assert not world.requests
+    assert not world.in_vain
