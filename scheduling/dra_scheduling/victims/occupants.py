@@ -81,7 +81,7 @@ class Occupant:
             allocations += [intent.allocation for intent in commitment.intents]
         return frozenset([device for one in allocations for device in held_by("", one).everything])
 
-    @property
+    @cached_property
     def size(self) -> int:
         """The number of its devices, from DRA or from a device plugin."""
         return len(self.devices) or sum(amount for name, amount in self.gain.items() if is_extended_name(name))

@@ -48,9 +48,17 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
 
     @property
     def order(self) -> tuple[object, ...]:
-        """A total order, the first victim first: by tier, surplus, size, lone pods, the youngest, and name."""
+        """A total order, the first victim first: by tier, surplus, size, lone pods, the youngest, devices, name."""
         first = self.occupants[0]
-        return self.tier, not self.is_surplus, len(self.occupants), first.is_grouped, -first.started, first.pod.key
+        return (
+            self.tier,
+            not self.is_surplus,
+            len(self.occupants),
+            first.is_grouped,
+            -first.started,
+            first.size,
+            first.pod.key,
+        )
 
 
 def occupants_of(units: Iterable[Unit]) -> list[Occupant]:

@@ -168,3 +168,7 @@
   groups: {g: {min: 2}}
   pods: {l: {runs: a}, x: {runs: b, priority: 9}, h: *member, i: *member}
   says: "no room even with every allowed victim gone: too little room for its pods (at most 1 of 2 would fit)"
+- name: of pods that started together the one with fewer devices goes
+  nodes: {a: {gpus: 3}}
+  pods: {l1: {runs: a, gpus: 2}, l2: {runs: a, gpus: 1}, h: *gpu}
+  victims: [l2]

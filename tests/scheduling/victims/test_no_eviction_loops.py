@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_builders.values import reserved_for
 from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -30,8 +31,11 @@ def bind(world: VictimWorld) -> None:
 
 
 def cycle(world: VictimWorld, pods: Json) -> list[str]:
-    """Decide, bind, and replace the victims; return them."""
-    world.run(20)
+    """Decide, bind, and replace the victims; return them. A scheduler without caches must promise the same."""
+    lived = world.scheduler
+    fresh = Scheduler(lived.settings, objects=world.objects.values(), state=lived.state)
+    for first in world.run(20)[:1]:
+        assert fresh.decide(world.now).promises == first.promises
     bind(world)
     world.finish_evictions()
     victims, world.victims = sorted(set(world.victims)), []

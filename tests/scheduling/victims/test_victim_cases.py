@@ -12,6 +12,7 @@ import yaml
 from dra_builders.shorthand import Json
 from dra_cases.victim_worlds import VictimWorld, objects_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.wire import read
 
 CASES = [case for file in sorted(Path(__file__).parent.glob("*.yaml")) for case in yaml.safe_load(file.read_text())]
 
@@ -33,5 +34,13 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     world.run()
     placed = case.get("placed", ["h"] if "victims" in case else [])
     assert (sorted(world.placed) if isinstance(placed, list) else world.placed) == placed, world.says
-    assert sorted(world.victims) == sorted(case.get("victims", []) + case.get("later", []))
+    assert sorted(world.victims) == case.get("victims", [])
     assert not world.in_vain
+
+
+def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:
+    page = (Path(__file__).parents[3] / "docs/preemption.md").read_text()
+    manifests = page.partition("```yaml")[2].partition("```")[0]
+    world = VictimWorld(list(map(read, yaml.safe_load_all(manifests))))
+    world.run()
+    assert f"```text\n{world.says['urgent']}\n```" in page
