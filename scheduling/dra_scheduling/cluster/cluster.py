@@ -25,6 +25,7 @@ from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
+from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.model.bindrequests import BindRequest
@@ -118,7 +119,8 @@ class Cluster:
         )
         self.limits = QueueLimits(self.charges, self.journal)
         self.shares = FairShares(self.queues, self.charges)
-        view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict)
+        self.gang_nodes = GangNodes(self.jobs, self.changes)
+        view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}

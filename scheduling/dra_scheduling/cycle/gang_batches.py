@@ -1,9 +1,13 @@
-"""Keeps gangs whole in the batches of the provisioner."""
+"""Keeps gangs whole in the batches of the provisioner, and holds their first nodes for them."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.plan_batch import PlanBatch, PlanRefused
+from dra_scheduling.inventory import nominees_of
+from dra_scheduling.jobs.gang_nodes import NodeHold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import keeper_of
 from dra_scheduling.provisioning.waiting_gangs import gangs_of, pending_members
 from dra_scheduling.state.assignments import Unschedulable
 
@@ -32,3 +36,21 @@ def with_whole_gangs(
                 batch.postpone(uid, until, refused)
                 del uids[uid]
     return tuple(uids)
+
+
+def node_holds(
+    cluster: Cluster, planned: Iterable[Pod], not_before: Mapping[str, float], now: float
+) -> dict[str, NodeHold]:
+    """Return the ready nodes of gangs below their minimum that have a node in flight, or one that has just come up."""
+    holds: dict[str, NodeHold] = {}
+    for job in sorted(gangs_of(cluster, planned), key=lambda job: job.rank) if any(cluster.jobs) else ():
+        members = pending_members(cluster, job)
+        is_waiting = any(not_before.get(pod.metadata.uid, 0.0) > now or keeper_of(cluster, pod) for pod in members)
+        if not is_waiting or job.root.is_satisfied(cluster.jobs.counts(job)):
+            continue
+        for claim, state in (one for pod in members for one in cluster.nodes_made_for(pod)):
+            if state.node.name not in holds and not state.node.is_being_set_up:
+                holds[state.node.name] = NodeHold(
+                    job.key, job.priority, frozenset(one.uid for one in nominees_of(claim))
+                )
+    return holds

@@ -38,6 +38,9 @@ class PlannedPods:
         for pod in cluster.pending():
             self.observe(pod.key)
 
+    def __iter__(self) -> Iterator[Pod]:
+        return (pod for pod, _ in self._pods.values())
+
     @property
     def has_terms(self) -> bool:
         """Whether a planned pod has required terms."""

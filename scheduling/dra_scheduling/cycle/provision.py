@@ -15,7 +15,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.gang_batches import with_whole_gangs
+from dra_scheduling.cycle.gang_batches import node_holds, with_whole_gangs
 from dra_scheduling.cycle.messages import (
     combine,
     is_tied_to_plan,
@@ -26,15 +26,15 @@ from dra_scheduling.cycle.messages import (
     plan_failed,
     plan_only,
 )
-from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker, TrackerState
-from dra_scheduling.cycle.plan_batch import BatchState, PlanBatch, PlanRefused, PlanSettings
+from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker
+from dra_scheduling.cycle.plan_batch import PlanBatch, PlanRefused, PlanSettings
 from dra_scheduling.cycle.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.planned_pods import PlannedPods
+from dra_scheduling.cycle.provision_state import ProvisionState
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
-from dra_scheduling.cycle.terminating_pods import TerminatingPods, TerminatingState
+from dra_scheduling.cycle.terminating_pods import TerminatingPods
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
 from dra_scheduling.fit.node_unschedulable import starts_with_node
-from dra_scheduling.model.base import Value
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -62,19 +62,6 @@ OVERDUE_SECONDS = 60.0
 TIED_SECONDS = 10.0
 
 
-class ProvisionState(Value, frozen=True, kw_only=True):
-    """Everything that is remembered, for a snapshot."""
-
-    batch: BatchState = BatchState()
-    tracker: TrackerState = TrackerState()
-    terminating: TerminatingState = TerminatingState()
-    backoff: dict[str, tuple[float, ...]] = msgspec.field(default_factory=dict)
-    refusals: dict[str, KeptRefusal] = msgspec.field(default_factory=dict)
-    waiting_for_node: tuple[str, ...] = ()
-    chosen_nodes: dict[str, str] = msgspec.field(default_factory=dict)
-    orders: tuple[NodeClaimOrder, ...] = ()
-
-
 class Provisioner:
     """Plans for the pods of a cluster; everything it knows besides the cluster is in its `state`."""
 
@@ -100,6 +87,7 @@ class Provisioner:
         self.planned = PlannedPods(cluster, known.chosen_nodes)
         self._waiting_for_node = dict.fromkeys(known.waiting_for_node)
         self._orders = {order.claim.name: order for order in known.orders}
+        cluster.gang_nodes.update(known.holds)
 
     @property
     def state(self) -> ProvisionState:
@@ -113,6 +101,7 @@ class Provisioner:
             chosen_nodes=dict(self.planned.chosen),
             waiting_for_node=tuple(self._waiting_for_node),
             orders=tuple(self._orders.values()),
+            holds=dict(self._cluster.gang_nodes.holds),
         )
 
     @property
@@ -150,6 +139,10 @@ class Provisioner:
             return ClusterEvent.NOTHING
         self._refusals.changed(ClusterEvent.SUPPLY)
         return ClusterEvent.SUPPLY
+
+    def hold_gang_nodes(self, now: float) -> ClusterEvent:
+        """Hold the nodes of gangs that wait for more; return whom it could help that a hold has ended."""
+        return self._cluster.gang_nodes.update(node_holds(self._cluster, self.planned, self._tracker.arriving, now))
 
     def terminates(self, pod: Pod) -> None:
         """Take note that a pod on a node is being deleted from now on."""

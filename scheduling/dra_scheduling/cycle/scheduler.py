@@ -29,7 +29,8 @@ from dra_scheduling.cycle.loop import UNLIMITED, Backlog
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.preempt import Preemption
 from dra_scheduling.cycle.promised_jobs import PromisedJobs
-from dra_scheduling.cycle.provision import Provisioner, ProvisionState
+from dra_scheduling.cycle.provision import Provisioner
+from dra_scheduling.cycle.provision_state import ProvisionState
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.share_changes import ShareChanges
@@ -303,6 +304,8 @@ class Scheduler:
         if self._plan is None and (self._promises.moves.expire(now) or self._promises.has_released):
             self._promises.has_released = False
             self._retry(RELEASED, now)
+        if self.cluster.gang_nodes.holds and self._provisioner is not None and self._plan is None:
+            self._retry(self._provisioner.hold_gang_nodes(now), now)
         openings = self.cluster.topology.openings
         if openings != self._openings and self._plan is None:
             self._openings = openings
@@ -334,6 +337,7 @@ class Scheduler:
                 return Decisions(withdrawn=provisioner.take_doubles())
             if provisioner is not None:
                 self._pods.queue.wake(provisioner.backoff_ended(now), now)
+                self._retry(provisioner.hold_gang_nodes(now), now)
                 if provisioner.is_due(now):
                     self._plan = self._turns.planned(provisioner, self._vanished, now)
         if self._plan is None:

@@ -20,6 +20,7 @@ from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking import OnlyNodes
 from dra_scheduling.fit.score_profiles import RuleScore
+from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort
@@ -71,6 +72,7 @@ class RuleView(NamedTuple):
     volumes: VolumeBook
     images: NodeImages
     limits: Callable[[Pod], Refusal | Headroom | None]
+    gang_nodes: GangNodes | None = None
 
 
 class Rule(Generic[Prepared]):

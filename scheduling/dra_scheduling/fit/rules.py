@@ -13,6 +13,7 @@ from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
+from dra_scheduling.fit.held_for_gang import HeldForGang
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.image_locality import ImageLocality
 from dra_scheduling.fit.inter_pod_affinity import InterPodAffinity
@@ -52,6 +53,7 @@ NODE_RULES: tuple[Rule[Any], ...] = (
 """The rules that read nothing of a host but the node itself."""
 RULES: tuple[Rule[Any], ...] = (
     *NODE_RULES,
+    HeldForGang(),
     NodePorts(),
     VolumeRestrictions(),
     NodeVolumeLimits(),

@@ -2,6 +2,7 @@
 
 REMEDIES = {
     "NodeBeingSetUp": "the node is initialized",
+    "NodeHeldForGang": "the gang has started, or the pod has a higher priority",
     "NodeUnschedulable": "the node is uncordoned",
     "NodeNameMismatch": "the pod does not name another node in spec.nodeName",
     "UntoleratedTaint": "the pod tolerates the taints of the node",

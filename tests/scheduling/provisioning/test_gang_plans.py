@@ -124,12 +124,31 @@ def test_a_failed_launch_is_replaced_in_the_domain_of_the_others() -> None:
     assert server.launched == ["one z2"] * 4
 
 
-def test_room_that_is_taken_while_the_gang_waits_is_replaced() -> None:
+@pytest.mark.parametrize(("status", "bound"), [("True", ["p-00", "p-01", "p-02"]), ("False", ["small-00", "small-01"])])
+def test_a_backlog_gets_the_first_nodes_of_a_gang_only_if_the_last_never_comes(status: str, bound: list[str]) -> None:
+    server = Server({"pools": {"default": {"limits": {"cpu": 24}}}})
+    first, second, last = server.made.values()
+    server.play.add({"pods": {"small": {"wants": ["r"], "count": 3}}, "pools": {"default": {"limits": {"cpu": 1}}}})
+    server.launch(first)
+    server.restart()
+    server.launch(second)
+    assert "on 2: held for PodGroup default/g" in server.told["small-00"]
+
+    if status == "True":
+        server.launch(last)
+    else:
+        server.apply(replace(last, status=NodeClaimStatus(conditions=(Condition(type="Launched", status=status),))))
+        server.wait()
+
+    assert sorted(server.bound) == bound
+
+
+def test_room_that_a_higher_priority_takes_while_the_gang_waits_is_replaced() -> None:
     server = Server({})
     first, *_ = server.made.values()
     server.launch(first)
 
-    server.play.add({"pods": {"other": {"wants": ["r"]}}})
+    server.play.add({"pods": {"other": {"wants": ["r"], "priority": 1}}})
     server.wait()
 
     assert (list(server.bound), server.launched) == (["other"], ["one z2"] * 4)
