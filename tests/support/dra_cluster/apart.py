@@ -2,6 +2,7 @@
 
 import uuid
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 import pytest
@@ -55,15 +56,9 @@ class Apart:
         return operator
 
 
-@pytest.fixture(scope="session")
-def apart() -> Iterator[Apart]:
-    try:
-        gates = GATES if chosen_module().version.startswith("v1.36.") else GATES | SINCE_1_37
-        plane = ControlPlane(
-            feature_gates=gates | GROUP_GATES, apiserver_flags=(*FLAGS, f"--runtime-config={group_api()}=true")
-        )
-    except ControlPlaneError as error:
-        pytest.fail(str(error), pytrace=False)
+@contextmanager
+def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Apart]:
+    """Starts the control plane, which has these gates, and installs CRDs and rights."""
     with plane:
         api = plane.client()
         install(api, DEVELOPMENT)
@@ -73,6 +68,19 @@ def apart() -> Iterator[Apart]:
             Operators(plane, proxy) as operators,
         ):
             yield Apart(api=api, mirror=mirror, proxy=proxy, operators=operators, gates=gates)
+
+
+@pytest.fixture(scope="session")
+def apart() -> Iterator[Apart]:
+    try:
+        gates = GATES if chosen_module().version.startswith("v1.36.") else GATES | SINCE_1_37
+        plane = ControlPlane(
+            feature_gates=gates | GROUP_GATES, apiserver_flags=(*FLAGS, f"--runtime-config={group_api()}=true")
+        )
+    except ControlPlaneError as error:
+        pytest.fail(str(error), pytrace=False)
+    with set_apart(plane, gates) as ready:
+        yield ready
 
 
 @pytest.fixture

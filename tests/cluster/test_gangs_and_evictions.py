@@ -1,0 +1,435 @@
+"""From the decision to its effect on a real API server, with the disruption controller and Kubernetes' PodGroups."""
+
+import copy
+import dataclasses
+import os
+import re
+import subprocess
+from collections import Counter
+from collections.abc import Iterator
+from itertools import groupby
+from pathlib import Path
+
+import pytest
+
+from dra_builders import manifests
+from dra_cluster.apart import Apart, set_apart
+from dra_cluster.faults import Decisive, Hold, Match, answer, passing
+from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
+from dra_cluster.operators import BY_PROGRAM, READY_SECONDS, RunningOperator, run_all
+from dra_cluster.stage import BUDGETS
+from dra_cluster.witness import Witness, leftovers, phase_of
+from dra_cluster.world import World, consumers, devices
+from dra_controlplane.build import chosen_module
+from dra_controlplane.client import Json, path_of
+from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
+from dra_controlplane.installation import DEFINITIONS
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_oracle.answers import unpacked
+
+pytestmark = pytest.mark.controlplane
+
+RELEASE_0_1_0 = "7817166"
+BINDING = Match(method="POST", path="/binding$")
+EVICTION = Match(method="POST", path="/eviction$")
+DECISION = Match(method="POST", path="/bindrequests$")
+KAI_FIELDS = {
+    "spec": "podName selectedNode receivedResourceType receivedGPU selectedGPUGroups resourceClaimAllocations "
+    "extendedResourceClaimAllocation predictedNUMAZones backoffLimit",
+    "status": "phase reason failedAttempts",
+}
+
+
+def workload_api() -> str:
+    return "scheduling.k8s.io/" + ("v1alpha2" if chosen_module().version.startswith("v1.36.") else "v1beta1")
+
+
+@pytest.fixture(scope="module")
+def apart() -> Iterator[Apart]:
+    gates = {"GenericWorkload": True, "DRAWorkloadResourceClaims": True}
+    profile = dataclasses.replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},disruption-controller")
+    flags = (f"--runtime-config={workload_api()}=true",)
+    with set_apart(ControlPlane(feature_gates=gates, apiserver_flags=flags, profile=profile), gates) as ready:
+        yield ready
+
+
+@pytest.fixture(scope="module")
+def scheduler(apart: Apart) -> RunningOperator:
+    return apart.operators.add("scheduler", roles="scheduler", account="dra-scheduler")
+
+
+@pytest.fixture(scope="module")
+def binder(apart: Apart) -> RunningOperator:
+    """With one slot, its writes come one after the other, and every gang is larger than its concurrency."""
+    return apart.operators.add("binder", roles="binder", account="dra-binder", bind_concurrency="1")
+
+
+@pytest.fixture
+def world(apart: Apart, site: World, scheduler: RunningOperator, binder: RunningOperator) -> Iterator[World]:
+    """One node with two devices, and the PriorityClass `high`."""
+    witness = Witness(apart.mirror)
+    apart.operators.begin_logs()
+    run_all(scheduler, binder)
+    site.gpu_node("n1", 2)
+    site.gpu_claim("shared", site.gpu_class(extended=site.resource))
+    high = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "high"}, "value": 50}
+    scheduler.wait_seen(site.create(high))
+    yield site
+    apart.proxy.calm()
+    print(*(f"log of {name}\n{text}" for name, text in apart.operators.logs()))  # noqa: T201  shown after a failure
+    assert witness.violations(site.driver) == []
+
+
+def add_gang(world: World, *claims: Json, names: str = "ab", devices: int = 1) -> None:
+    """Creates a PodGroup of high priority with a minimum of two, and a pod for each letter."""
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "gang"}}
+    for name in names:
+        limits = {world.resource: devices} if devices else {}
+        pod = manifests.pod(name, *claims, limits=limits, priorityClassName="high")
+        pod["metadata"]["annotations"] = {"pod-group-name": "gang"}
+        world.create(pod)
+    world.create(group | {"spec": {"minMember": 2, "priorityClassName": "high"}})
+
+
+def add_preemptor(world: World) -> None:
+    world.pod("a", limits={world.resource: 2}, priorityClassName="high")
+
+
+def add_victims(world: World, grace: int = 0) -> None:
+    """Lets the pods x and y run on both devices. With a grace period they terminate until the test removes them."""
+    for name in "xy":
+        world.pod(name, limits={world.resource: 1}, terminationGracePeriodSeconds=grace)
+        world.ended(name)
+        world.patch_status(PODS, name, {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]})
+
+
+def add_budget(world: World, allowed: int) -> None:
+    spec = {"minAvailable": 2 - allowed, "selector": {}}
+    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
+    world.api.apply(budget, namespace=world.namespace)
+
+    def is_counted() -> bool:
+        status = world.api.get(BUDGETS, "web", namespace=world.namespace)["status"]
+        return (status["currentHealthy"], status["disruptionsAllowed"]) == (2, allowed)
+
+    wait_until(is_counted, "the disruption controller to count")
+
+
+def terminating(world: World) -> list[str]:
+    pods = world.api.items(PODS, namespace=world.namespace)
+    return [one["metadata"]["name"] for one in pods if "deletionTimestamp" in one["metadata"]]
+
+
+def wait_nominated(world: World, node: str | None) -> None:
+    world.mirror.until(lambda: world.find_pod("a").get("status", {}).get("nominatedNodeName") == node, "nomination")
+
+
+def assert_bound(world: World, names: str = "ab") -> None:
+    for name in names:
+        world.ended(name)
+    world.mirror.until(lambda: not leftovers(world.mirror, world.namespace), "nothing to be left over")
+    assert world.bound_pods() == list(names)
+
+
+def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Apart, world: World) -> None:
+    hold = Hold()
+    apart.proxy.disturb(BINDING, hold.before())
+    add_gang(world, names="abc", devices=0)
+    hold.reached()
+    phases = Counter(map(phase_of, world.api.items(BIND_REQUESTS, namespace=world.namespace)))
+    assert (phases["Prepared"], world.bound_pods()) == (2, [])
+
+    hold.release()
+
+    assert_bound(world, "abc")
+    statuses = Match(method="PATCH", path=f"{world.namespace}/bindrequests/./status")
+    wait_until(lambda: len(apart.proxy.writes(statuses)) == 2 + 3, "one status write more for each of the minimum")
+
+
+@pytest.mark.parametrize(
+    "refused",
+    [Match(path="/bindrequests$", body='"podName":"b"'), Match(path="/b-extended.*/status")],
+    ids=["request", "claim"],
+)
+def test_no_member_is_bound_while_a_write_for_another_is_refused(apart: Apart, world: World, refused: Match) -> None:
+    with apart.proxy.disturbed(refused, answer(403)) as rule:
+        add_gang(world)
+        wait_until(lambda: rule.hits > 1, "the second attempt")
+        assert world.bound_pods() == []
+
+    assert_bound(world)
+
+
+def test_a_throttled_write_to_a_shared_claim_does_not_stall_the_binder(apart: Apart, world: World) -> None:
+    rule = apart.proxy.disturb(Match(path="/resourceclaims/shared/status"), answer(429, retry_after=1))
+
+    add_gang(world, manifests.from_claim("gpu", "shared"), devices=0)
+
+    assert_bound(world)
+    assert rule.hits == 1
+
+
+def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Apart, world: World) -> None:
+    entry = manifests.from_template("gpu", world.gpu_template(world.gpu_class(stem="any")))
+    spec = {"schedulingPolicy": {"gang": {"minCount": 3}}, "resourceClaims": [entry]}
+    world.create({"apiVersion": workload_api(), "kind": "PodGroup", "metadata": {"name": "workers"}, "spec": spec})
+    apart.proxy.disturb(BINDING, answer(403))
+
+    for name in "abc":
+        world.pod(name, entry, schedulingGroup={"podGroupName": "workers"})
+
+    assert all(world.ended(name) for name in "abc")
+    history = (one for _, one in world.mirror.history(CLAIMS, world.namespace) if one["metadata"]["name"] != "shared")
+    assert [names for names, _ in groupby(map(consumers, history))] == [[], ["workers"], [], ["workers"]]
+
+
+def test_a_preemptor_waits_for_slow_victims_also_after_a_restart(
+    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator
+) -> None:
+    evictions, metric = (
+        apart.proxy.disturb(EVICTION, passing(), times=0),
+        'dra_scheduler_evictions_total{reason="Preempt"}',
+    )
+    counted = binder.metric(metric)
+    add_victims(world, grace=600)
+    add_preemptor(world)
+    wait_nominated(world, world.named("n1"))
+    world.told("y", "Preempted", f"by pod {world.namespace}/a", "reason: Preempt")
+    world.told("a", "Preempting", "reason: Preempt")
+    assert "DisruptionTarget" in [one["type"] for one in world.find_pod("y")["status"]["conditions"]]
+
+    scheduler.kill()
+    world.remove(PODS, "x")
+    world.mirror.until(lambda: not world.special_claims("x"), "the claim of x to go")
+    world.pod("late", limits={world.resource: 1})
+    scheduler.run()
+    world.pending("late")
+    assert world.bound_pods() == ["y"]
+    world.remove(PODS, "y")
+
+    assert_bound(world, "a")
+    assert evictions.hits == binder.metric(metric) - counted == 2
+
+
+def test_a_promise_is_withdrawn_with_its_node(world: World) -> None:
+    add_victims(world, grace=600)
+    add_preemptor(world)
+    wait_nominated(world, world.named("n1"))
+    world.mirror.until(lambda: phase_of(world.request("a")) == "Pending", "the evictions")
+
+    world.remove("v1/nodes", world.named("n1"))
+
+    wait_nominated(world, None)
+    world.mirror.until(lambda: not world.request("a"), "the promise to be deleted")
+
+
+@pytest.mark.parametrize(("allowed", "evicted"), [(0, []), (1, ["x"])])
+def test_a_budget_that_comes_after_the_decision_is_respected(
+    apart: Apart, world: World, allowed: int, evicted: list[str]
+) -> None:
+    add_victims(world, grace=600)
+    hold = Hold()
+    apart.proxy.disturb(DECISION, hold.before())
+    add_preemptor(world)
+    hold.reached()
+    add_budget(world, allowed)
+    hold.release()
+
+    assert "a PodDisruptionBudget does not allow" in world.failed("a")["status"]["reason"]
+    assert terminating(world) == evicted
+
+    world.remove(BUDGETS, "web")
+    wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
+
+
+def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Apart, world: World) -> None:
+    add_victims(world)
+    hold = Hold()
+    apart.proxy.disturb(EVICTION, hold.before())
+    add_preemptor(world)
+    hold.reached()
+    world.remove(PODS, "x")
+    world.pod("x", nodeName=world.named("n1"))
+
+    hold.release()
+
+    world.ended("a")
+    assert world.bound_pods() == ["a", "x"]
+
+
+def test_a_place_that_another_scheduler_takes_is_counted_as_evicted_in_vain(
+    world: World, scheduler: RunningOperator
+) -> None:
+    metric = "dra_scheduler_victims_in_vain_total"
+    counted = scheduler.metric(metric)
+    add_victims(world, grace=600)
+    add_preemptor(world)
+    wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
+
+    scheduler.pause()
+    world.remove(PODS, "x")
+    world.mirror.until(lambda: not world.special_claims("x"), "the claim of x to go")
+    node, (held,) = world.named("n1"), devices(world.special_claim("y"))
+    rival = world.pod(
+        "rival", manifests.from_claim("gpu", "shared"), nodeName=node, schedulerName="other", priorityClassName="high"
+    )
+    freed = manifests.result(
+        "gpu", driver=world.driver, pool_name=node, device_name=({"gpu-0", "gpu-1"} - {held}).pop()
+    )
+    taken = world.allocate("shared", manifests.allocation(node, freed), rival)
+    scheduler.resume()
+    scheduler.wait_seen(rival, taken)
+    world.remove(PODS, "y")
+
+    wait_until(lambda: scheduler.metric(metric) == counted + 2, "both victims to be counted")
+    wait_nominated(world, None)
+    assert not world.node_of("a")
+
+
+class BinderWrite(Decisive):
+    """Every write of the binder that changes something."""
+
+    def fits(self, method: str, path: str, body: bytes) -> bool:
+        is_binders = re.search(r"/resourceclaims|/binding$|/eviction$|/bindrequests/./status", path)
+        return super().fits(method, path, body) and bool(is_binders or b"extendedResourceClaimStatus" in body)
+
+
+@pytest.mark.timeout(900)
+def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
+    apart: Apart, world: World, binder: RunningOperator
+) -> None:
+    add_victims(world)
+    binder.kill()
+    add_gang(world)
+    kills, phases = 0, {}
+    while {phases.get(name) for name in "ab"} != {"Succeeded"}:
+        hold = Hold()
+        apart.proxy.disturb(BinderWrite(), hold.after())
+        binder.start()
+        hold.reached(READY_SECONDS)
+        binder.kill()
+        hold.drop()
+        kills += 1
+        phases = {
+            one["metadata"]["name"]: phase_of(one) for one in world.api.items(BIND_REQUESTS, namespace=world.namespace)
+        }
+        if world.node_of("a") or world.node_of("b"):
+            assert {phases["a"], phases["b"]} <= {"Prepared", "Succeeded"}
+
+    assert_bound(world)
+    # Two evictions and six writes for each member. The status of a promise is written only if it is not replaced first.
+    assert 14 <= kills <= 16
+
+
+def test_a_scheduler_that_is_killed_between_two_requests_binds_the_gang_later(
+    apart: Apart, world: World, scheduler: RunningOperator
+) -> None:
+    hold = Hold()
+    apart.proxy.disturb(dataclasses.replace(DECISION, body='"podName":"b"'), hold.before())
+    add_gang(world)
+    hold.reached()
+    world.mirror.until(lambda: world.request("a"), "the first request")
+    scheduler.kill()
+    hold.drop()
+    scheduler.run()
+
+    world.bound("b", seconds=120)
+
+    assert_bound(world)
+    assert "only 1 of its 2 BindRequests exist" in world.failed("a")["status"]["reason"]
+    assert world.request("a")["spec"]["gang"] == world.request("b")["spec"]["gang"]
+
+
+def test_replicas_finish_each_others_evictions_and_bindings(
+    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator, request: pytest.FixtureRequest
+) -> None:
+    add_victims(world)
+    scheduler.kill()
+    binder.kill()
+    first, second = (apart.operator(name, leader_elect="true", lease_seconds="8") for name in ("first", "second"))
+    request.addfinalizer(first.kill)
+    request.addfinalizer(second.kill)
+    holds = Hold(), Hold()
+    apart.proxy.disturb(EVICTION, holds[0].after())
+    apart.proxy.disturb(BINDING, holds[1].after())
+
+    add_gang(world)
+    for hold, leader in zip(holds, (first, second), strict=True):
+        hold.reached()
+        leader.kill()
+        hold.drop()
+    first.run()
+
+    assert_bound(world)
+
+
+def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
+    apart: Apart, world: World, binder: RunningOperator, tmp_path: Path
+) -> None:
+    try:
+        unpacked(RELEASE_0_1_0, tmp_path)
+    except subprocess.CalledProcessError:
+        pytest.skip("needs the history of the repository")
+    path = os.pathsep.join(str(tmp_path / part) for part in ("scheduling", "binder", "operator"))
+    old = apart.operators.add(
+        "old", roles="binder", account="dra-scheduler", command=("env", f"PYTHONPATH={path}", *BY_PROGRAM)
+    )
+    binder.kill()
+    try:
+        old.run()
+        add_victims(world)
+        add_preemptor(world)
+        add_gang(world, names="bc", devices=0)
+        for name in "abc":
+            assert "has no resource claim 'needs-a-newer-binder'" in world.failed(name)["status"]["reason"]
+        assert world.bound_pods() == ["x", "y"]
+    finally:
+        old.kill()
+
+    binder.run()
+    assert_bound(world, "abc")
+
+
+@pytest.fixture
+def kai_crd(apart: Apart) -> Iterator[None]:
+    """The CRD of BindRequests has only the fields of KAI's."""
+    name = "bindrequests.scheduling.run.ai"
+    ours = apart.api.get(DEFINITIONS, name)["spec"]["versions"]
+    theirs = copy.deepcopy(ours)
+    schema = theirs[0]["schema"]["openAPIV3Schema"]["properties"]
+    for part, fields in KAI_FIELDS.items():
+        schema[part] = {
+            "type": "object",
+            "properties": {one: schema[part]["properties"][one] for one in fields.split()},
+        }
+    del schema["spec"]["properties"]["resourceClaimAllocations"]["items"]["properties"]["claimUID"]
+
+    def stores_uid() -> bool:
+        spec = {"podName": "p", "podUID": "u", "selectedNode": "n"}
+        body = {
+            "apiVersion": "scheduling.run.ai/v1alpha2",
+            "kind": "BindRequest",
+            "metadata": {"name": "p"},
+            "spec": spec,
+        }
+        path = path_of(BIND_REQUESTS, namespace="default") + "?dryRun=All"
+        return "podUID" in apart.api.request("POST", path, body)["spec"]
+
+    apart.api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
+    wait_until(lambda: not stores_uid(), "KAI's schema")
+    yield
+    apart.api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
+    wait_until(stores_uid, "our schema")
+
+
+@pytest.mark.usefixtures("kai_crd")
+def test_with_kais_crd_a_gang_preempts_fails_as_a_whole_and_is_bound_again(apart: Apart, world: World) -> None:
+    add_victims(world)
+    apart.proxy.disturb(BINDING, answer(403))
+
+    add_gang(world)
+
+    assert_bound(world)
+    assert sum("the gang failed" in world.failed(name)["status"]["reason"] for name in "ab") == 1
+    assert "gang" not in world.request("a")["spec"]
