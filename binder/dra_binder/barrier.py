@@ -88,7 +88,7 @@ class Member:
         if self.is_committed:
             return None
         if joined < self.size:
-            return self._time_left(settings.patience_seconds, f"only {joined} of its {self.size} BindRequests exist")
+            return self._time_for_members(settings.patience_seconds)
         if after is None or ((pod := view.pod(after)) is not None and pod.spec.node_name):
             return None
         request, failure = view.bind_request(after), f"pod {after.name}, which comes first, was not bound"
@@ -123,6 +123,15 @@ class Member:
         if barrier.failure and barrier.verdict is Verdict.OPEN and self._decides():
             self._announce(Verdict.COMMITTED if await self._has_bound_pod() else Verdict.ABORTED)
         return GiveUp(f"the gang failed: {barrier.failure}") if barrier.verdict is Verdict.ABORTED else None
+
+    def _time_for_members(self, patience: float) -> float:
+        barrier, now = self.barrier, self._ports.clock.elapsed()
+        if now >= barrier.last_joined + patience:
+            members = self._ports.view.gang_members(barrier.key)
+            if sum(not one.has_ended and not one.metadata.is_deleting for one in members) >= self.size:
+                # The missing members exist, and only wait for their turn behind other binds.
+                barrier.last_joined = now
+        return self._time_left(patience, f"only {len(barrier.joined)} of its {self.size} BindRequests exist")
 
     def _time_left(self, patience: float, failure: str) -> float:
         if self.barrier.failure:

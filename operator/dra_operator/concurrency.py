@@ -11,10 +11,11 @@ LONG_PAUSE = 0.2
 class Slot:
     """The slot of one task, passed to whatever may wait on its behalf. Without a semaphore it limits nothing."""
 
-    __slots__ = ("_semaphore",)
+    __slots__ = ("_semaphore", "is_held")
 
     def __init__(self, semaphore: asyncio.Semaphore | None = None) -> None:
         self._semaphore = semaphore
+        self.is_held = True
 
     @asynccontextmanager
     async def released(self) -> AsyncIterator[None]:
@@ -23,10 +24,11 @@ class Slot:
             yield
             return
         self._semaphore.release()
+        self.is_held = False
         try:
             yield
         finally:
-            await self._semaphore.acquire()
+            self.is_held = await self._semaphore.acquire()
 
     async def sleep(self, seconds: float) -> None:
         """Let time pass; during a long pause another task has the slot."""
@@ -38,15 +40,26 @@ class Slot:
 
 
 class Slots:
-    """So many slots as tasks may run at once."""
+    """So many slots as tasks may run at once.
 
-    __slots__ = ("_semaphore",)
+    Only one new task at a time competes with those that come back from a wait. Otherwise the members of a gang would
+    queue behind the whole backlog after their first Binding.
+    """
+
+    __slots__ = ("_entry", "_semaphore")
 
     def __init__(self, number: int) -> None:
         self._semaphore = asyncio.Semaphore(number)
+        self._entry = asyncio.Lock()
 
     @asynccontextmanager
     async def taken(self) -> AsyncIterator[Slot]:
         """Return a slot as soon as there is one, for as long as the context lasts."""
-        async with self._semaphore:
-            yield Slot(self._semaphore)
+        async with self._entry:
+            await self._semaphore.acquire()
+        slot = Slot(self._semaphore)
+        try:
+            yield slot
+        finally:
+            if slot.is_held:
+                self._semaphore.release()

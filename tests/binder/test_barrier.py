@@ -135,7 +135,7 @@ def test_a_device_that_does_not_get_ready_fails_the_gang() -> None:
     world.finish()
 
     assert_none(world)
-    assert world.reason("a").startswith("the gang failed: member c: not ready 600 s after the allocation")
+    assert world.reason("a").startswith("the gang failed: member c: device binding timeout")
 
 
 LOSSES: dict[str, Callable[[GangWorld], None]] = {
@@ -220,3 +220,23 @@ def test_a_group_keeps_its_claim_unless_all_its_pods_fail(failing: str, consumer
     world.finish()
 
     assert world.consumers("shared") == consumers
+
+
+def behind_a_backlog(members_first: str, members_last: str) -> GangWorld:
+    """Thirty other pods are bound by one slot, and each write takes a second."""
+    world = GangWorld()
+    for name in (*members_first, *map(str, range(1, 31)), *members_last):
+        world.add_member(name, None if name.isdigit() else THREE)
+    world.server.after_write = lambda _: setattr(world.server.clock, "seconds", world.server.clock.seconds + 1)
+    world.finish(slots=1)
+    return world
+
+
+def test_a_gang_that_has_begun_does_not_queue_behind_the_backlog_again() -> None:
+    first_bound = [uid[-1] for uid, _ in behind_a_backlog("abc", "").server.bindings[:8]]
+
+    assert set("abc") <= set(first_bound)
+
+
+def test_a_member_at_the_end_of_the_backlog_is_not_missing() -> None:
+    assert behind_a_backlog("ab", "c").phases() == {SUCCEEDED}

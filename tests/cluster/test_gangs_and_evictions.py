@@ -322,6 +322,26 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
     assert 14 <= kills <= 16
 
 
+def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once(
+    apart: Apart, world: World, scheduler: RunningOperator
+) -> None:
+    add_victims(world)
+    evictions = apart.proxy.disturb(EVICTION, passing(), times=0)
+    promise, replacement = Hold(), Hold()
+    apart.proxy.disturb(DECISION, promise.after())
+    apart.proxy.disturb(Match(method="PUT", path="/bindrequests/a$"), replacement.after())
+
+    add_preemptor(world)
+    for hold in (promise, replacement):
+        hold.reached()
+        scheduler.kill()
+        hold.drop()
+        scheduler.run()
+
+    assert_bound(world, "a")
+    assert evictions.hits == 2
+
+
 def test_a_scheduler_that_is_killed_between_two_requests_binds_the_gang_later(
     apart: Apart, world: World, scheduler: RunningOperator
 ) -> None:
@@ -373,7 +393,7 @@ def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
         pytest.skip("needs the history of the repository")
     path = os.pathsep.join(str(tmp_path / part) for part in ("scheduling", "binder", "operator"))
     old = apart.operators.add(
-        "old", roles="binder", account="dra-scheduler", command=("env", f"PYTHONPATH={path}", *BY_PROGRAM)
+        "old", roles="binder", account="dra-scheduler", command=("/usr/bin/env", f"PYTHONPATH={path}", *BY_PROGRAM)
     )
     binder.kill()
     try:
