@@ -9,7 +9,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.cluster import Cluster, pod_refusals
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.model.bindrequests import PENDING
+from dra_scheduling.model.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, keeper_of
 from dra_scheduling.state.assignments import Assignment, Outcome
@@ -154,7 +154,7 @@ def _state_text(cluster: Cluster, pod: Pod) -> str:
         return "is being deleted"
     if pod.spec.scheduler_name not in cluster.scheduler_names:
         return f"is left to its scheduler {pod.spec.scheduler_name}"
-    waits = [request.status.reason for request in cluster.placements.living(pod) if request.phase == PENDING]
+    waits = [one.status.reason for one in cluster.placements.living(pod) if one.phase in {PENDING, PREPARED}]
     return ": ".join(["has a BindRequest that is being carried out", *waits[:1]])
 
 

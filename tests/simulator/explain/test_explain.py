@@ -87,6 +87,14 @@ def test_to_explain_changes_neither_decisions_nor_figures() -> None:
         assert result == json.loads(dra("simulate", case(name)).out)
 
 
+def test_a_prepared_member_of_a_gang_says_what_it_waits_for(tmp_path: Path) -> None:
+    waiting = Path(case("bind-that-waits-holds-its-device")).read_text()
+    prepared = tmp_path / "prepared.yaml"
+    prepared.write_text(waiting.replace("phase: Pending", "phase: Prepared").replace("its device", "its gang"))
+
+    assert "being carried out: waiting for its gang" in dra("simulate", str(prepared), "--explain", "first").out
+
+
 def test_what_stands_against_the_pod_as_such_needs_no_node() -> None:
     told = story("pod-waits-for-a-claim-that-does-not-exist", "default/trainer")
     assert told["nodes"] == []
