@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_binder.evictions import Evicted
 from dra_binder.plan import Bound
 from dra_binding.drivers import BROKEN, add_waiting, attach_later, later, say
 from dra_binding.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
@@ -125,7 +126,7 @@ async def test_case(case: Json) -> None:
     ending = await world.run(value)
 
     if "fails" in case:
-        assert not isinstance(ending, Bound)
+        assert not isinstance(ending, Bound | Evicted)
         assert case["fails"] in ending.reason
         assert (world.held(), world.server.bindings) == ([], [])
     else:

@@ -297,7 +297,8 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
     add_victims(world)
     binder.kill()
     add_gang(world)
-    kills, phases = 0, {}
+    kills = 0
+    phases: dict[str, str] = {}
     while {phases.get(name) for name in "ab"} != {"Succeeded"}:
         hold = Hold()
         apart.proxy.disturb(BinderWrite(), hold.after())
