@@ -99,6 +99,7 @@ def _search(
             break
         if (
             search.is_cut
+            and gang.effort.steps < gang.effort.budget.steps
             and gang.crowded_out
             and gang.crowded_out not in promoted
             and len(promoted) < min(len(step.kinds) - 1, RESTARTS)
@@ -115,6 +116,10 @@ def _not_placed(
     gang: PartialGang, search: GangSearch, nodes: NodeMask, budget: SearchBudget, steps: int
 ) -> JobPlacement:
     step = gang.step
+    optional = (kind for kind in step.kinds if isinstance(kind.pod_class, Refusal) and not gang.root.demand.get(kind))
+    if gang.refused and gang.obstacle and any(gang.refused[0] in kind.pods for kind in optional):
+        # The minimum can do without that pod, so more room would help.
+        gang.refused = None
     refusal: Unschedulable | OutOfBudget = _refusal(gang)
     if not gang.refused and (search.is_cut or _is_undecided(gang, nodes)):
         ended = "ran out of time" if budget.is_late() else f"found no placement in {budget.steps} steps"
@@ -150,7 +155,9 @@ def _refusal(gang: PartialGang) -> Unschedulable:
             message = f"{job.key} does not fit: pod {view.pod.metadata.name}: {one_line(folded, summary.nodes)}"
             break
     reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
-    return Unschedulable(pod=first, message=message, reasons=(reason, *folded), wake=MAY_HELP)
+    is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)
+    wake = MAY_HELP | ClusterEvent.SUPPLY if is_tied_to_plan else MAY_HELP
+    return Unschedulable(pod=first, message=message, reasons=(reason, *folded), wake=wake)
 
 
 def _obstacle(gang: PartialGang) -> str:

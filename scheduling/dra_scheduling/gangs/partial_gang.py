@@ -5,6 +5,7 @@ from functools import cached_property
 
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.allocation.claim_requests import ParsedClaim
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.charges.limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
@@ -51,11 +52,15 @@ class PartialGang:
         if view is not None and (pod is None or view.pod is pod):
             return view
         pod = pod or next(one for one in kind.pods if one.key not in self.placed)
-        resolved = usable_claims(self.cluster, pod)
+        resolved: ResolvedClaims | Refusal = self.step.resolved[pod.key]
+        # Members change one another's class only through claims in common, volumes, and the limits of their queue.
+        may_differ = self.placed and (self.step.shared_claims or pod.has_storage or self.cluster.queues)
+        if may_differ:
+            resolved = usable_claims(self.cluster, pod)
         if isinstance(resolved, Refusal):
             self.refused = self.refused or (pod, resolved)
             return None
-        found = class_of(self.cluster, pod, resolved) if self.placed else kind.pod_class
+        found = class_of(self.cluster, pod, resolved) if may_differ else kind.pod_class
         if isinstance(found, Refusal):
             self.refused = self.refused or (pod, found)
             return None

@@ -89,6 +89,8 @@ class NextStep:
         """The pods that share the fate of this step."""
         self.unready: dict[ObjectKey, Refusal] = {}
         """The pods that cannot be tried, such as those with a scheduling gate."""
+        self.resolved: dict[ObjectKey, ResolvedClaims] = {}
+        """The claims of the other pods, before any is placed."""
         self.kinds: list[MemberKind] = []
         self.shared_claims: set[ObjectKey] = set()
         self.domains: list[Domains] = []
@@ -136,6 +138,7 @@ class NextStep:
             if isinstance(resolved, Refusal):
                 self.unready[pod.key] = resolved
             else:
+                self.resolved[pod.key] = resolved
                 ready.append((pod, class_of(self._cluster, pod, resolved), _claims_of(pod, resolved)))
         users = Counter(key for _, _, claims in ready for key in claims)
         self.shared_claims = {key for key, count in users.items() if count > 1}
@@ -217,7 +220,7 @@ def terms_of_class(pod_class: PodClass) -> dict[Hashable, Domains]:
 
 def _claims_of(pod: Pod, resolved: ResolvedClaims) -> list[ObjectKey]:
     """Return the claims, of devices and of volumes, through which placing the pod may tie others down."""
-    return [*(item.claim.key for item in resolved.unallocated), *(one.key for one in volume_claims(pod))]
+    return [*(item.claim.key for item in resolved.claims), *(one.key for one in volume_claims(pod))]
 
 
 def _path_to(group: MemberGroup, leaf: str) -> list[MemberGroup]:

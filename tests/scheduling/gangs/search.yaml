@@ -84,6 +84,10 @@ members share a local volume:
   pods: {p: {count: 2, volumes: [data]}}
   to: [1, 1]
 the minimum does without a member that fits nowhere: {fleet: "2", g: {min: 2}, pods: {a: 1x3, b: 2x1}, to: {b: [0, 0]}}
+a broken member that is not needed does not hide the lack of room:
+  {fleet: "1", g: {min: 2}, pods: {a: {wants: [{name: r, class: missing}]}, b: 2x1}, says: "does not fit: there is room for 1 of 2"}
+a broken member that is needed is named:
+  {fleet: "2", g: {min: 3}, pods: {a: {wants: [{name: r, class: missing}]}, b: 2x1}, says: "cannot place pod a: "}
 the minimum does without a gated member:
   {fleet: "2", g: {min: 2}, pods: {a: &gated {spec: {schedulingGates: [{name: x}]}}, b: 2x1}, to: {b: [0, 0]}}
 a gated member holds up the minimum: {fleet: "2", g: {min: 3}, pods: {a: *gated, b: 2x1}, says: waits for pods}
