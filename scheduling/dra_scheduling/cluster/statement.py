@@ -150,7 +150,10 @@ class Statement:
             self._settle_claim(claim.key)
 
     def recreate(self, pod: Pod) -> Pod:
-        """Return the pending pod that a controller would create for one that is gone, with its templates' claims."""
+        """Return the pending pod that a controller would create for one that is gone, with its templates' claims.
+
+        Roll this back before the pod is restored or the statement is committed.
+        """
         successor = successor_of(pod)
         for claim in filter(None, map(self._claims.get, claim_keys(pod).values())):
             if (fresh := claim_for_successor(claim, pod)) is not None:

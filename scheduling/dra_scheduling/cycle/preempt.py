@@ -20,6 +20,8 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.victim_search import Victims
 
+PROMISE_STEPS = 1_500
+"""The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
 STEPS_PER_PAUSE_SECOND = 20_000
 """A long search without a result is repeated after a pause of about ten times its duration."""
 
@@ -67,7 +69,7 @@ class Preemption:
             return refused, 0
         result = self._result(preemptor, now, is_late)
         if result.victims is not None:
-            return self.promises.make(preemptor.pods, result.victims, now), result.steps
+            return self.promises.make(preemptor.pods, result.victims, now), result.steps + PROMISE_STEPS
         if result.retry_at < inf:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
         if not result.message:

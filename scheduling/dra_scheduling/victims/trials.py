@@ -39,7 +39,7 @@ class Trials:
     @property
     def is_spent(self) -> bool:
         """Whether the budget is used up."""
-        return self._budget.after(self.steps).is_spent
+        return self.steps >= self.limit or self._budget.is_late()
 
     @contextmanager
     def undone(self) -> Iterator[None]:

@@ -21,6 +21,8 @@ from dra_scheduling.victims.victim_candidates import Candidates, Domain
 
 COMPARED_DOMAINS = 8
 """The search ends after so many domains with a solution, even if the bounds leave room for a better one."""
+MOVE_BUDGET_DIVISOR = 10
+"""In a fragmented cluster every pod tries consolidation first, mostly in vain, so that gets fewer steps."""
 UNIT_STEPS = 10
 SHOWN = 4
 NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
@@ -63,6 +65,8 @@ class VictimSearch:
         self._on = occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
+        if self._is_moving and preemptor.count == 1:
+            trials.limit //= MOVE_BUDGET_DIVISOR
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
         self._is_proof = preemptor.is_monotone and self._candidates.is_complete
 

@@ -68,3 +68,13 @@ def test_without_priorities_queues_and_groups_no_pod_is_read() -> None:
     world.run()
     assert "preemption" not in world.says["h"]
     assert not world.scheduler.cluster.placements.node_watchers
+
+
+def test_pods_that_cannot_move_do_not_keep_a_job_from_reclaiming_for_long() -> None:
+    world = full(80, each=1)
+    for pod in world["pods"].values():
+        pod["gpus"] = 5
+    world["pods"]["h"] = {"gpus": 4, "queue": "own"}
+    victims, placements = figures(world)
+    assert victims == 1
+    assert placements <= 45

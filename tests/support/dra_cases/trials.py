@@ -35,6 +35,15 @@ def _restore(_: Cluster, statement: Statement, number: int) -> None:
         statement.restore(pod)
 
 
+def _recreate(cluster: Cluster, statement: Statement, number: int) -> None:
+    # A successor is never committed, so it is placed and taken back here.
+    for pod in one_of(_pods(cluster), number):
+        start = statement.checkpoint()
+        statement.evict(pod, EvictedAs.GONE)
+        schedule(cluster, [statement.recreate(pod)])
+        statement.rollback(start)
+
+
 def _assume(cluster: Cluster, statement: Statement, number: int) -> None:
     for assignment in _decided(cluster, statement, number):
         statement.assume(assignment)
@@ -106,6 +115,7 @@ def _plan(cluster: Cluster, statement: Statement, _: int) -> None:
 OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "evict": _evict,
     "restore": _restore,
+    "recreate": _recreate,
     "assume": _assume,
     "promise": _promise,
     "nominate": _nominate,
