@@ -39,7 +39,7 @@ from dra_simulator.admission import Policies, created, registered_node, time_aft
 from dra_simulator.api_validation import refused
 from dra_simulator.crd_schema import refused_by_schema
 from dra_simulator.gang_controllers import add_workload, is_custom_workload
-from dra_simulator.identity import Names, with_uid
+from dra_simulator.identity import Names, uid_of, with_uid
 from dra_simulator.load import Loaded, Manifest
 from dra_simulator.problems import InputProblem
 from dra_simulator.replicas import PodMaker, Workload, workload_of
@@ -301,7 +301,8 @@ def _groups(reader: _Reader, controllers: PodMaker, objects: list[KubernetesObje
         subject = ManifestSubject(owner.kind, ObjectKey(key.namespace, owner.name))
         file = reader.files.get(subject, "-")
         if isinstance(group, Ungroupable):
-            reader.problems.append(InputProblem(file, str(subject), "$", f"expected a valid gang: {group.problem}"))
+            noted = reader.problems if owner.uid == uid_of(subject.kind, *subject.key) else reader.stored_anyway
+            noted.append(InputProblem(file, str(subject), "$", f"expected a valid gang: {group.problem}"))
         elif subject_of(group) not in reader.files:
             reader.files[subject_of(group)] = file
             yield group

@@ -68,7 +68,8 @@ def with_uid(value: T) -> T:
     metadata = value.metadata
     if metadata.uid:
         return value
-    uid = uid_of(KIND_NAMES[type(value)], metadata.namespace, metadata.name)
+    known: KubernetesObject = value
+    uid = uid_of(KIND_NAMES[type(known)], metadata.namespace, metadata.name)
     return msgspec.structs.replace(value, metadata=msgspec.structs.replace(metadata, uid=uid))
 
 

@@ -16,7 +16,7 @@ BASE = ROOT / "manifests/base"
 DEVELOPMENT = ROOT / "manifests/overlays/development"
 KWOK = ROOT / "manifests/overlays/kwok"
 DEPLOYMENTS = [document for document in resources(KWOK) if document["kind"] == "Deployment"]
-CLUSTER_SCOPED = {"Namespace", "ClusterRole", "ClusterRoleBinding"}
+CLUSTER_SCOPED = {"Namespace", "ClusterRole", "ClusterRoleBinding", "PriorityClass", "Queue"}
 
 
 def kustomization(folder: Path) -> Json:

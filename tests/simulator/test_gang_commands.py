@@ -55,6 +55,15 @@ def test_gangs_shows_the_schedulers_reason_and_missing_groups() -> None:
     assert dra("gangs", "unknown", "-f", "-", text=text).code == 2
 
 
+def test_a_bad_annotation_in_a_dump_holds_up_only_its_own_pods() -> None:
+    stored = EXAMPLES[0].replace('"6"', "six").replace("name: train", "name: train\n  uid: u")
+
+    ended = dra("simulate", "-", text=f"{world()}\n---\n{stored}")
+
+    assert (ended.code, len(json.loads(ended.out)["pending"])) == (0, 6)
+    assert 'not "six"' in str(findings(stored))
+
+
 def test_a_sound_group_has_no_finding() -> None:
     assert findings(world()) == []
 

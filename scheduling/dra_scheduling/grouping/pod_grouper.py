@@ -97,7 +97,7 @@ class PodGrouper:
         if name.kind.grouped_by is GroupedBy.LABELS:
             if before is not None:
                 self._labelled.pop(label_group_key(namespace, before.reference), None)
-            if after is not None and OwnerTerms.of(after.metadata).queue:
+            if after is not None and OwnerTerms.of(after.metadata).queue and not after.metadata.is_deleting:
                 self._labelled[label_group_key(namespace, after.reference)] = after.reference
             touched |= {label_group_key(namespace, one.reference) for one in (before, after) if one is not None}
         return touched

@@ -64,7 +64,7 @@ def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership 
         return Membership(JobKey(meta.namespace, name), subgroup=meta.labels.get(SUBGROUP_LABEL, ""))
     terms = lineage.terms.over(OwnerTerms.of(meta))
     if lineage.subject is not None and grouping is not Grouping.OFF and terms.skip != "true":
-        if lineage.unseen is not None and grouping is Grouping.WATCHED:
+        if lineage.unseen is not None and grouping is Grouping.WATCHED and not pod.spec.node_name:
             return Membership(group_key(meta.namespace, lineage.unseen), GroupSource.UNSEEN_OWNER, lineage.unseen)
         if lineage.kind.grouped_by is GroupedBy.SPEC or terms.asks_for_gang or kinds.POD_GANG in meta.labels:
             return _in_gang(pod, lineage.subject)

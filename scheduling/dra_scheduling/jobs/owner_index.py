@@ -23,8 +23,8 @@ from dra_scheduling.model.workloads import OwnerObject
 
 LONGEST_LINEAGE = 8
 """Owner references can form a cycle."""
-AWAITED = frozenset({("batch/v1", "Job"), ("apps/v1", "StatefulSet")})
-"""The kinds through which gangs commonly own their pods."""
+AWAITED = frozenset({("batch/v1", "Job"), ("apps/v1", "StatefulSet"), ("apps/v1", "ReplicaSet")})
+"""The kinds that create pods, and whose metadata can make a gang of them."""
 
 
 class OwnerKey(NamedTuple):

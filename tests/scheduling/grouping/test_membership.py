@@ -79,13 +79,14 @@ def test_without_queues_a_pod_keeps_its_own_priority() -> None:
     assert job_in(cluster_with(*CLASSES, owned("Pod", labels={"priorityClassName": "build"}))).priority == 0
 
 
-def test_a_pod_waits_for_its_own_job_and_is_woken_by_it() -> None:
-    pod, woken = owned("Pod", "Job"), list[object]()
-    cluster = cluster_with(pod, owned("Job", uid="an-earlier-one"))
+@pytest.mark.parametrize("kind", ["Job", "ReplicaSet", "StatefulSet"])
+def test_a_pod_waits_for_its_owner_and_is_woken_by_it(kind: str) -> None:
+    pod, woken = owned("Pod", kind), list[object]()
+    cluster = cluster_with(pod, owned(kind, uid="an-earlier-one"))
     cluster.jobs.watchers.append(woken.extend)
     assert "has not been seen" in fault_in(cluster)
 
-    cluster.apply(owned("Job"))
+    cluster.apply(owned(kind))
 
     assert (fault_in(cluster), woken) == ("", [pod])
 

@@ -131,8 +131,9 @@ class GroupWriter:
         else:
             reason, message = "StaleGangEvicted", gang.message
             EVICTIONS.labels(STALE).inc()
-        for value in filter(None, (pod, self._group(gang.job) if pod is gang.pods[0] else None)):
-            self._event(value, EventType.WARNING, reason, message)
+        self._event(pod, EventType.WARNING, reason, message)
+        if pod is gang.pods[0] and (group := self._group(gang.job)) is not None:
+            self._event(group, EventType.WARNING, reason, message)
 
     def _event(self, value: Group | Pod, severity: EventType, reason: str, message: str) -> None:
         regarding = Regarding.of(value)

@@ -102,7 +102,7 @@ def test_a_group_of_kubernetes_stays_scheduled() -> None:
 
 
 def test_a_group_that_is_evicted_as_a_whole_is_a_disruption_target() -> None:
-    spec = {"schedulingPolicy": {"basic": {}}, "disruptionMode": {"all": {}}}
+    spec: Json = {"schedulingPolicy": {"basic": {}}, "disruptionMode": {"all": {}}}
     metadata = {"name": "g", "namespace": "default"}
     group = {"apiVersion": "scheduling.k8s.io/v1beta1", "kind": "PodGroup", "metadata": metadata, "spec": spec}
     low = {"count": 4, "runs": "n", "spec": {"schedulingGroup": {"podGroupName": "g"}}}

@@ -1,0 +1,59 @@
+"""What the role writes when a group exists already."""
+
+import asyncio
+
+from msgspec.structs import replace
+
+from dra_builders import manifests
+from dra_kube.api import Json
+from dra_operating.api import ApiInMemory
+from dra_operator.api.leases import Leadership
+from dra_operator.api_resources import POD_GROUPS
+from dra_operator.roles.podgroups.role import PodGroupsRole
+from dra_operator.settings import Role, Settings
+from dra_operator.watch.cache import Cache
+from dra_scheduling.grouping.pod_grouper import MANAGED_BY
+from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.podgroups import PodGroup, PodGroupSpec
+from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.wire import read, write
+
+STORED = PodGroupSpec(min_member=2, queue="moved-by-hand", priority_class_name="train", preemption_delay="1m")
+
+
+class PatchedApi(ApiInMemory):
+    """Serves no workload kind, and signals the first patch."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.patched = asyncio.Event()
+
+    async def patch(self, path: str, body: Json) -> Json:
+        self.patched.set()
+        return await super().patch(path, body)
+
+
+async def test_an_owner_that_flaps_costs_one_patch_and_only_of_our_own_fields() -> None:
+    api, cache, events = PatchedApi(), Cache(), list[object]()
+    leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
+    leadership.take()
+    role = PodGroupsRole(Settings(), api=api, cache=cache, tell=events.append, leadership=leadership)  # type: ignore[arg-type]
+    for name, labels in (("foreign", {}), ("ours", MANAGED_BY)):
+        meta = ObjectMeta(name=name, namespace="n", uid="u")
+        group = PodGroup(replace(meta, name=f"pg-{name}-u", labels=labels), STORED)
+        cache.put(group)
+        api.put(POD_GROUPS.object_path(group.key), write(group))
+        pod, owner = manifests.pod(name), {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": "u"}
+        pod["metadata"] |= {"namespace": "n", "ownerReferences": [{**owner, "controller": True}]}
+        role.changed(read(pod))
+        for minimum in range(100):
+            role.changed(BatchJob(replace(meta, annotations={MIN_MEMBER_ANNOTATION: str(minimum)})))
+
+    tasks = list(map(asyncio.create_task, role.jobs()))
+    await asyncio.wait_for(api.patched.wait(), 60)
+    for task in tasks:
+        task.cancel()
+
+    writes = [(path.rpartition("/")[2], body) for verb, path, body in api.calls if verb != "get"]
+    assert (writes, events) == ([("pg-ours-u", {"spec": {"minMember": 99, "preemptionDelay": None}})], [])
