@@ -7,7 +7,7 @@ import pytest
 from dra_builders import manifests
 from dra_cluster.apart import Apart, group_api
 from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
-from dra_cluster.mirror import EVENTS, PODS
+from dra_cluster.mirror import CLAIMS, EVENTS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
 from dra_controlplane.client import ApiError, Json, path_of
@@ -23,7 +23,7 @@ PATIENCE = 90.0
 
 @pytest.fixture(scope="module", autouse=True)
 def operator(apart: Apart) -> Iterator[RunningOperator]:
-    running = apart.operator("gangs")
+    running = apart.operator("gangs", feature_gates="DRAWorkloadResourceClaims=true")
     yield running
     running.kill()
 
@@ -182,3 +182,15 @@ def test_a_group_of_kubernetes_waits_for_one_domain(site: World) -> None:
     assert {site.bound(name)[:2] for name in "ab"} == {"b1", "b2"}
     expected = "PodGroupScheduled" if "v1alpha2" in resource else "PodGroupInitiallyScheduled"
     assert condition(site, "Scheduled", resource)["type"] == expected
+
+
+def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
+    site.gpu_node("small", 1, resources={"pods": "1"})
+    large = site.gpu_node("large", 1)
+    kubernetes_group(site, manifests.from_template("gpu", site.gpu_template(site.gpu_class())))
+
+    wait_bound(site, 2)
+
+    (claim,) = site.api.items(CLAIMS, namespace=site.namespace)
+    assert set(map(site.node_of, "ab")) == {large}
+    assert [(one["resource"], one["name"]) for one in claim["status"]["reservedFor"]] == [("podgroups", "g")]

@@ -9,7 +9,7 @@ from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.membership import LEADER, WORKERS, subgroup_name
 from dra_scheduling.jobs.owner_kinds import LWS_WORKER, REPLICA_TYPE
 from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
-from dra_scheduling.model.podgroups import SubGroup, TopologyConstraint
+from dra_scheduling.model.podgroups import NO_CONSTRAINT, SubGroup, TopologyConstraint
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import (
     CustomWorkload,
@@ -36,7 +36,7 @@ class GangShape(msgspec.Struct, frozen=True):
     minimum: int | None = None
     subgroups: tuple[SubGroup, ...] = ()
     segments: Segments | None = None
-    constraint: TopologyConstraint = TopologyConstraint()
+    constraint: TopologyConstraint = NO_CONSTRAINT
 
 
 class ShapeInput(NamedTuple):
@@ -75,7 +75,7 @@ def _segmentation(template: PartTemplate, terms: OwnerTerms) -> tuple[int, Topol
     own = OwnerTerms.of(template.metadata).over(terms)
     constraint = TopologyConstraint(own.topology, own.segment_required_level, own.segment_preferred_level)
     size = _number(own.segment_size, "kai.scheduler/segment-size", 0)
-    return size, constraint if constraint.is_set else TopologyConstraint()
+    return size, constraint if constraint.is_set else NO_CONSTRAINT
 
 
 def _job_set(given: ShapeInput) -> GangShape:

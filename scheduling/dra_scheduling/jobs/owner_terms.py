@@ -6,6 +6,7 @@ from msgspec.structs import astuple, replace
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.podgroups import (
+    NO_CONSTRAINT,
     NON_PREEMPTIBLE,
     PREEMPTIBILITY_LABEL,
     PREEMPTIBLE,
@@ -96,7 +97,7 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     def constraint(self) -> TopologyConstraint:
         """The topology constraint; empty without a level."""
         found = TopologyConstraint(self.topology, self.required_level, self.preferred_level)
-        return found if found.is_set else TopologyConstraint()
+        return found if found.is_set else NO_CONSTRAINT
 
     @property
     def asks_for_gang(self) -> bool:

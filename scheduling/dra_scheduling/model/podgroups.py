@@ -32,6 +32,10 @@ class TopologyConstraint(Value, frozen=True):
         return bool(self.required_topology_level or self.preferred_topology_level)
 
 
+NO_CONSTRAINT = TopologyConstraint()
+"""Only this very object is left out when a group is written."""
+
+
 class SubGroup(Value, frozen=True):
     """A part of a PodGroup. A leaf has `min_member`; the others may have `min_sub_group`."""
 
@@ -39,7 +43,7 @@ class SubGroup(Value, frozen=True):
     parent: str = ""
     min_member: int | None = None
     min_sub_group: int | None = None
-    topology_constraint: TopologyConstraint = TopologyConstraint()
+    topology_constraint: TopologyConstraint = NO_CONSTRAINT
 
 
 class PodGroupSpec(Value, frozen=True):
@@ -50,7 +54,7 @@ class PodGroupSpec(Value, frozen=True):
     queue: str = ""
     priority_class_name: str = ""
     preemptibility: str = ""
-    topology_constraint: TopologyConstraint = TopologyConstraint()
+    topology_constraint: TopologyConstraint = NO_CONSTRAINT
     sub_groups: tuple[SubGroup, ...] = ()
     mark_unschedulable: bool | None = None
     scheduling_backoff: int | None = None
