@@ -9,14 +9,14 @@ from importlib import import_module
 from pathlib import Path
 from typing import TextIO
 
-from dra_simulator.arguments import LATER, parser
+from dra_simulator.arguments import parser
 from dra_simulator.problems import InputProblem, UnusableInputError
 
 COMMANDS = {
     "simulate": "dra_simulator.commands:run_simulate",
     "check": "dra_simulator.commands:run_check",
     "replay": "dra_simulator.replay:run_replay",
-    "explain": "dra_simulator.live:run_explain",
+    "explain": "dra_simulator.explain.explain_command:run_explain",
     "devices": "dra_simulator.live:run_devices",
     "claims": "dra_simulator.live:run_claims",
     "nodeclaims": "dra_simulator.nodeclaims:run_nodeclaims",
@@ -53,11 +53,6 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 def _run(argv: Sequence[str]) -> int:
     arguments = parser(_program()).parse_args(argv)
-    later = [name for name in LATER if arguments.command == name or getattr(arguments, name, False)]
-    if later:
-        asked = later[0] if later[0] == arguments.command else f"{arguments.command} --{later[0]}"
-        sys.stderr.write(f"{_program()} {asked}: not in this release\n")
-        return UNUSABLE
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")
     run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)

@@ -8,6 +8,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_
 from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs, TopologySpreadConstraint
+from dra_simulator.eviction_flags import add_duration, add_eviction_flags
 
 SIMULATE_EXAMPLES = """\
 examples:
@@ -17,6 +18,7 @@ examples:
   dra dump > cluster.yaml && dra simulate cluster.yaml new-job.yaml --explain new-job-0
   dra simulate world.yaml -o json --fail-on-pending
   dra simulate nodepools.yaml instancetypes/ pods.yaml --launch      which nodes would be made, and what runs there
+  dra dump | dra simulate - new-job.yaml --evict                     who would be evicted, and who comes back
   dra dump | dra simulate - --without-node node-7                    what if this node went away
 
 exit codes: 0 done; 1 a pod stays pending and --fail-on-pending is given; 2 input cannot be used
@@ -36,8 +38,6 @@ examples:
 
 exit codes: 0 every decision is the same; 1 a decision differs; 2 a file cannot be used
 """
-LATER = ("evict",)
-"""Words of parts that are not built yet: they are not in the help, and end with 2."""
 
 
 class _Version(argparse.Action):
@@ -103,7 +103,8 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
         default=[],
         help="tell what would become of the pods of this node if it went away (may be repeated)",
     )
-    simulate.add_argument("--evict", action=argparse.BooleanOptionalAction, default=False, help=argparse.SUPPRESS)
+    add_eviction_flags(simulate)
+    add_duration(simulate)
 
 
 def _add_check(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -139,6 +140,7 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
     _add_gates(explain)
     add_gpu(explain)
+    add_eviction_flags(explain)
     _add_scoring(explain)
     _add_scheduler_names(explain)
     _add_topology_args(explain)

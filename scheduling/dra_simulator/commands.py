@@ -13,8 +13,9 @@ from dra_simulator.arguments import topology_args_of
 from dra_simulator.check.everything import check
 from dra_simulator.check.findings import Finding, Severity
 from dra_simulator.complete import Kept, World, complete
+from dra_simulator.eviction_flags import eviction_of, simulated_seconds
 from dra_simulator.explain.explain_json import explanation_as_json
-from dra_simulator.explain.explain_pod import Listener, explain
+from dra_simulator.explain.explain_pod import Listener
 from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
 from dra_simulator.launch.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
@@ -37,7 +38,9 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     world = complete(
         load(arguments.paths), arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names
     )
-    world = msgspec.structs.replace(world, topology_args=topology_args_of(arguments), gpu=arguments.gpu)
+    world = msgspec.structs.replace(
+        world, topology_args=topology_args_of(arguments), gpu=arguments.gpu, eviction=eviction_of(arguments)
+    )
     if world.problems and not world.objects:
         raise UnusableInputError(*world.problems)
     listener = _listener(world, arguments.explain, arguments.namespace)
@@ -45,11 +48,17 @@ def run_simulate(arguments: argparse.Namespace) -> int:
         watchers = [watcher for watcher in (listener, trace) if watcher is not None]
         whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
         nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(world, whose, watchers, arguments.features, nodes, arguments.profile)
+        simulation = simulate(
+            world, whose, watchers, arguments.features, nodes, arguments.profile, seconds=simulated_seconds(arguments)
+        )
     result = result_of(simulation)
     blocks = simulation_blocks(simulation)
     if volumes := simulation.volumes:
         result["volumes"] = msgspec.to_builtins(volumes)
+    if gangs := simulation.gangs:
+        result["podGroups"] = gangs
+    if simulation.choices:
+        result["victimSearches"] = msgspec.to_builtins(simulation.choices)
     is_stuck = bool(simulation.pending)
     if arguments.without_node:
         before = cluster_of(world, whose, arguments.features, arguments.profile)
@@ -58,7 +67,7 @@ def run_simulate(arguments: argparse.Namespace) -> int:
         blocks += what_if_blocks(found, before)
         is_stuck |= not found.is_possible
     if listener is not None:
-        explanation = listener.explanation or explain(simulation.cluster, listener.pod)
+        explanation = listener.in_the_end(simulation)
         result["explanation"] = explanation_as_json(explanation)
         blocks += explanation_blocks(explanation)
     emit(result, blocks, arguments.output, sys.stdout)
@@ -86,7 +95,7 @@ def _listener(world: World, name: str | None, namespace: str) -> Listener | None
     if name is None:
         return None
     try:
-        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"))
+        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.eviction)
     except UnusableInputError as error:
         # The pod may be missing because it cannot be read.
         raise UnusableInputError(*world.problems, *error.problems) from error

@@ -25,6 +25,7 @@ from dra_scheduling.model.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import BatchJob, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from dra_scheduling.queues.amounts import DeviceResource
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 from dra_scheduling.wire import (
     InvalidObjectError,
     KubernetesObject,
@@ -97,6 +98,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
     gpu: DeviceResource = DEFAULT_GPU
+    eviction: EvictionSettings = DEFAULT_EVICTION
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""

@@ -5,56 +5,31 @@ import json
 import sys
 from collections import defaultdict
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import yaml
 
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.score_profiles import profile_named
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, write
-from dra_simulator.access import LiveCluster
-from dra_simulator.arguments import topology_args_of
 from dra_simulator.complete import complete
-from dra_simulator.explain.explain_json import explanation_as_json
-from dra_simulator.explain.explain_pod import explain_with_supply
-from dra_simulator.explain.explain_text import explanation_blocks
-from dra_simulator.identity import pod_called
 from dra_simulator.launch.nodeclaim_progress import time_now
 from dra_simulator.load import DUMPED_AT, load
 from dra_simulator.output import Table, emit
 from dra_simulator.problems import InputProblem
 
+if TYPE_CHECKING:
+    from dra_simulator.access import LiveCluster
+
 DONE = 0
 Record = dict[str, str | list[str]]
-
-
-def run_explain(arguments: argparse.Namespace) -> int:
-    """Tell what every node says to a pod of the cluster now. Raises `UnusableInputError`."""
-    live = LiveCluster(arguments.context)
-    objects = everything(live)
-    cluster = Cluster(
-        arguments.scheduler_names,
-        features=arguments.features,
-        profile=profile_named(arguments.profile),
-        topology_args=topology_args_of(arguments),
-        gpu=arguments.gpu,
-    )
-    for value in objects:
-        cluster.apply(value)
-    pods = (value for value in objects if isinstance(value, Pod))
-    pod = pod_called(arguments.name, pods, arguments.namespace or live.namespace, "cluster")
-    explanation = explain_with_supply(cluster, pod, time_now())
-    emit(explanation_as_json(explanation), explanation_blocks(explanation), arguments.output, sys.stdout)
-    return DONE
 
 
 def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
     """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
     if not arguments.paths:
-        return everything(LiveCluster(arguments.context)), arguments.now or time_now(), ()
+        return everything(_connected(arguments)), arguments.now or time_now(), ()
     world = complete(load(arguments.paths), now=arguments.now)
     return world.objects, world.now, world.problems
 
@@ -64,7 +39,7 @@ def run_devices(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError`.
     """
-    objects = everything(LiveCluster(arguments.context), ResourceClaim, ResourceSlice)
+    objects = everything(_connected(arguments), ResourceClaim, ResourceSlice)
     holders: defaultdict[DeviceID, list[ObjectKey]] = defaultdict(list)
     for claim in _claims(objects, None):
         for device in _devices(claim):
@@ -86,7 +61,7 @@ def run_devices(arguments: argparse.Namespace) -> int:
 
 def run_claims(arguments: argparse.Namespace) -> int:
     """List claims with what they have and who uses them. Raises `UnusableInputError`."""
-    objects = everything(LiveCluster(arguments.context), ResourceClaim)
+    objects = everything(_connected(arguments), ResourceClaim)
     records: list[Record] = [
         {
             "claim": str(claim.key),
@@ -106,7 +81,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
     Raises `UnusableInputError`.
     """
     metadata = {"annotations": {DUMPED_AT: time_now()}}
-    objects = everything(LiveCluster(arguments.context))
+    objects = everything(_connected(arguments))
     dump = {"apiVersion": "v1", "kind": "List", "metadata": metadata, "items": [write(value) for value in objects]}
     if arguments.output == "json":
         json.dump(dump, sys.stdout, indent=1)
@@ -116,7 +91,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
     return DONE
 
 
-def everything(live: LiveCluster, *only: type[KubernetesObject]) -> list[KubernetesObject]:
+def everything(live: "LiveCluster", *only: type[KubernetesObject]) -> list[KubernetesObject]:
     """Return all that a cycle sees, or only these kinds, and tell on standard error what of it cannot be read.
 
     Raises `UnusableInputError`.
@@ -153,3 +128,9 @@ def _print(records: Sequence[Record], wanted: str | None) -> None:
     )
     table = Table(headers=tuple(header.upper() for header in headers), rows=rows)
     emit(records, [table if records else "none"], wanted, sys.stdout)
+
+
+def _connected(arguments: argparse.Namespace) -> "LiveCluster":
+    from dra_simulator.access import LiveCluster  # noqa: PLC0415  commands on files need not load an HTTP client
+
+    return LiveCluster(arguments.context)

@@ -3,6 +3,7 @@
 import argparse
 import sys
 from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
@@ -20,7 +21,15 @@ from kube_cel.quantity import NANO_PER_UNIT
 DONE = 0
 HEADERS = ("QUEUE", "RESOURCE", "QUOTA", "LIMIT", "WEIGHT", "FAIR SHARE", "CHARGED", "REQUESTED")
 SHOWN_JOBS = 3
+NO_QUEUES = "No Queues: pods are scheduled by priority and age."
 Jobs = dict[JobKey, list[Pod]]
+
+
+class QueueReport(NamedTuple):
+    """Some queues as JSON has them, and as tables."""
+
+    records: Sequence[dict[str, object]] = ()
+    blocks: Sequence[Block] = ()
 
 
 def run_queues(arguments: argparse.Namespace) -> int:
@@ -29,15 +38,24 @@ def run_queues(arguments: argparse.Namespace) -> int:
     cluster = Cluster(arguments.scheduler_names, arguments.features)
     for value in objects:
         cluster.apply(value)
-    waiting = _waiting(cluster, arguments.namespace)
-    labels = _labels(cluster, arguments.name, problems)
-    table = cluster.shares.current()
-    shown = [figures_of(table, name, cluster.classes.classes) for name in labels]
-    records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
-    emit(records, _blocks(cluster.queues, shown, labels, waiting), arguments.output, sys.stdout)
+    report = queue_report(cluster, _labels(cluster, arguments.name, problems), arguments.namespace)
+    emit(list(report.records), report.blocks or [NO_QUEUES], arguments.output, sys.stdout)
     if problems:
         raise UnusableInputError(*problems)
     return DONE
+
+
+def queue_report(
+    cluster: Cluster, labels: Mapping[str, str] | None = None, namespace: str | None = None
+) -> QueueReport:
+    """Return all queues, or those that `labels` has a title for, with the waiting jobs of one namespace or of all."""
+    if not cluster.queues:
+        return QueueReport()
+    labels, waiting = labels or _labels(cluster, None, ()), _waiting(cluster, namespace)
+    table = cluster.shares.current()
+    shown = [figures_of(table, name, cluster.classes.classes) for name in labels]
+    records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
+    return QueueReport(records, _blocks(cluster.queues, shown, labels, waiting))
 
 
 def _waiting(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
@@ -103,8 +121,6 @@ def _record(tree: QueueTree, one: QueueFigures, jobs: Jobs) -> dict[str, object]
 def _blocks(
     tree: QueueTree, shown: Sequence[QueueFigures], labels: Mapping[str, str], waiting: Mapping[str, Jobs]
 ) -> list[Block]:
-    if not shown:
-        return ["No Queues: pods are scheduled by priority and age."]
     headers = (*HEADERS, *(["PAST USAGE"] if tree.usage else []), "WAITING")
     rows = (row for one in shown for row in _rows(tree, one, labels[one.name], waiting.get(one.name, {})))
     problems = ((one.name, text) for one in shown for text in _problems(tree, one))

@@ -6,9 +6,12 @@ from collections.abc import Collection, Iterator, Sequence
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.state.assignments import Assignment
 from dra_simulator.check.findings import Finding, Severity
+from dra_simulator.eviction_rows import evictions_table, spared_table
+from dra_simulator.gangs import gang_blocks
 from dra_simulator.launch.host_tables import claims_table
 from dra_simulator.launch.simulated_provider import Catalogue
 from dra_simulator.output import Block, Table
+from dra_simulator.queues import queue_report
 from dra_simulator.simulate import Simulation
 from dra_simulator.storage.claim_states import volumes_table
 
@@ -22,8 +25,9 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
         for one in simulation.nominations
     )
     made = f"{counted(len(simulation.node_claims), 'NodeClaim')}, " if simulation.node_claims else ""
+    evicted = f"{counted(len(simulation.evictions), 'eviction')}, " if simulation.evictions else ""
     figures = (
-        f"{len(placed)} of {counted(len(placed) + len(waiting) + len(left), 'pod')} placed, "
+        f"{len(placed)} of {counted(len(placed) + len(waiting) + len(left), 'pod')} placed, {evicted}"
         f"{counted(simulation.nodes, 'node')}, {made}"
         f"{len(simulation.allocated)} of {counted(len(simulation.published), 'device')} allocated, "
         f"{counted(simulation.steps, 'search step')}"
@@ -34,6 +38,10 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
         claims_table(simulation.node_claims, Catalogue(simulation.cluster)),
         Table(headers=("POD", "WAITS FOR"), rows=waiting, style="cyan"),
         Table(headers=("PENDING POD", "WHY"), rows=left, style="yellow"),
+        evictions_table(simulation.evictions, simulation.start),
+        spared_table(simulation.choices),
+        *gang_blocks(simulation.gangs)[:1],
+        *queue_report(simulation.cluster).blocks,
         figures,
     ]
 

@@ -3,8 +3,11 @@
 from collections.abc import Iterable
 
 from dra_scheduling.basics.reasons import FoldedReason
-from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS, bind_request
+from dra_scheduling.state.assignments import Nominated
 from dra_scheduling.wire import write
+from dra_simulator.eviction_rows import eviction_record
+from dra_simulator.queues import queue_report
 from dra_simulator.simulate import Simulation
 
 API_VERSION = "dra-scheduler.dev/v1alpha1"
@@ -18,11 +21,8 @@ def result_of(simulation: Simulation) -> dict[str, object]:
         "kind": KIND,
         "bindRequests": [write(bind_request(assignment)) for assignment in simulation.assignments],
         "nodeClaims": [write(claim) for claim in simulation.node_claims],
-        "nominations": [
-            {"pod": str(one.pod.key), "nodeClaim": one.node_claim} | ({"node": one.node} if one.node else {})
-            for one in simulation.nominations
-        ],
-        "evictions": [],
+        "nominations": list(map(_nomination, simulation.nominations)),
+        "evictions": [eviction_record(one, simulation.start) for one in simulation.evictions],
         "pending": [
             {
                 "pod": str(left.pod.key),
@@ -31,10 +31,16 @@ def result_of(simulation: Simulation) -> dict[str, object]:
             }
             for left in simulation.pending
         ],
-        "queues": [],
+        "queues": sorted(queue_report(simulation.cluster).records, key=lambda one: str(one["name"])),
         "devices": {"total": len(simulation.published), "allocated": len(simulation.allocated)},
         "stats": {"pods": simulation.pods, "nodes": simulation.nodes, "searchSteps": simulation.steps},
     }
+
+
+def _nomination(one: Nominated) -> dict[str, str]:
+    found = {"pod": str(one.pod.key), "nodeClaim": one.node_claim} | ({"node": one.node} if one.node else {})
+    has_promise = any(item.reason == WAITING_FOR_VICTIMS for item in one.reasons)
+    return found | ({"message": one.message} if has_promise else {})
 
 
 def reasons_in_plain_values(reasons: Iterable[FoldedReason]) -> list[dict[str, object]]:

@@ -2,22 +2,26 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum, auto
+from math import inf
 
 import msgspec
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.fit.score_profiles import PACK
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.provisioning import Nomination
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.complete import World
-from dra_simulator.launch.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher, nomination_of
+from dra_simulator.eviction_rows import VictimChoice
+from dra_simulator.gangs import GangRecord, gang_records
+from dra_simulator.launch.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
+from dra_simulator.launch.simulated_evictions import PodEviction
 from dra_simulator.launch.simulated_provider import Catalogue, Provider
 from dra_simulator.storage.claim_states import VolumeRow, volume_rows
 from dra_simulator.storage.immediate_provisioner import with_immediate_volumes
@@ -46,9 +50,13 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     assignments: tuple[Assignment, ...]
-    nominations: tuple[Nomination, ...] = ()
+    nominations: tuple[Nominated, ...] = ()
     pending: tuple[Left, ...]
     node_claims: tuple[NodeClaim, ...] = ()
+    evictions: tuple[PodEviction, ...]
+    choices: tuple[VictimChoice, ...]
+    start: float
+    """When it began, in seconds since 1970."""
     cluster: Cluster
     pods: int
     nodes: int
@@ -57,41 +65,67 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True):
     allocated: frozenset[DeviceID]
 
     @property
+    def gangs(self) -> list[GangRecord]:
+        """The PodGroups as they are in the end."""
+        waiting: tuple[PodCondition, ...] = (*self.nominations, *self.pending)
+        return gang_records(self.cluster, {one.pod.key: one for one in waiting})
+
+    @property
     def volumes(self) -> list[VolumeRow]:
         """The volumes of the placed pods that have a PersistentVolumeClaim."""
         return [row for one in self.assignments for row in volume_rows(self.cluster.volumes, one.pod, one.volumes)]
 
 
-def simulate(
+def simulate(  # noqa: PLR0913 - independent options, each with a default
     world: World,
     whose: Whose = Whose.OURS,
     watchers: Sequence[Watcher] = (),
     features: Features = DEFAULT_FEATURES,
     nodes: Nodes = Nodes.PLANNED,
     profile: str = PACK.name,
+    *,
+    seconds: float | None = None,
 ) -> Simulation:
     """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
 
-    `profile` is a score profile, as `scoring_named` reads it.
+    `profile` is a score profile, as `scoring_named` reads it. Evictions are carried out for so many `seconds`:
+    infinity until nothing changes any more, None not at all.
 
     Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
     """
     if nodes is Nodes.LAUNCHED:
         world = with_immediate_volumes(world)
     played = SimulatedCluster(_objects(world, whose), _settings(world, features, profile), watchers, world.now)
-    played.run()
+    if seconds is None:
+        played.plan()
     if nodes is Nodes.LAUNCHED:
         provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)
+        if seconds is not None:
+            played.run_for(0)
+        go_on = played.plan if seconds is None else played.run_for
         while played.launch(provider):
-            played.run(HORIZON_SECONDS)
+            go_on(HORIZON_SECONDS)
+    if seconds == inf:
+        played.settle()
+    elif seconds is not None:
+        played.run_for(seconds)
+    return simulation_of(played, world.objects)
+
+
+def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = ()) -> Simulation:
+    """Return what has come of a simulation so far. The `given` objects are counted even if they are gone."""
     outcomes = [outcome for _, outcome in sorted(played.outcomes.items())]
-    everything = (*world.objects, *played.arrived)
+    everything = (*given, *played.api.objects.values(), *played.cluster.placements.pods.values())
+    evictions = (*played.evictions.done, *played.evictions.planned())
     held = played.cluster.ledger.held.values()
     return Simulation(
         assignments=tuple(outcome for outcome in outcomes if isinstance(outcome, Assignment)),
-        nominations=tuple(nomination_of(outcome) for outcome in outcomes if isinstance(outcome, Nominated)),
+        nominations=tuple(outcome for outcome in outcomes if isinstance(outcome, Nominated)),
         pending=tuple(outcome for outcome in outcomes if isinstance(outcome, Left)),
         node_claims=played.node_claims,
+        evictions=tuple(sorted(evictions, key=lambda one: (one.pod.key, one.time))),
+        choices=tuple(played.choices),
+        start=played.start,
         cluster=played.cluster,
         pods=_number_of(Pod, everything),
         nodes=_number_of(Node, everything),
@@ -118,6 +152,7 @@ def _settings(world: World, features: Features, profile: str) -> SchedulerSettin
         profile=profile,
         topology_args=world.topology_args,
         gpu=world.gpu,
+        eviction=world.eviction,
     )
 
 

@@ -39,7 +39,7 @@ class Trace:
         self._lines = 0
         self._left_out = 0
 
-    def before(self, cluster: Cluster, pod: Pod) -> None:
+    def before(self, cluster: Cluster, pod: Pod, _time: float) -> None:
         """Write what every node says to the pod as the cluster is now, with the search for devices there."""
         name = str(pod.key)
         pod_class = class_of(cluster, pod)

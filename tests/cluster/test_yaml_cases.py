@@ -6,9 +6,10 @@ import pytest
 
 from dra_cases import Case, cases
 from dra_cluster.apart import Apart
+from dra_cluster.fixtures import wait_until_free
 from dra_cluster.operators import RunningOperator
 from dra_cluster.play import Play
-from dra_cluster.witness import devices_taken, leftovers
+from dra_cluster.witness import leftovers
 from dra_cluster.world import World
 
 CASES = [case for case in cases() if not case.expectation.offline]
@@ -25,14 +26,6 @@ def empty(world: World, scheduler: RunningOperator) -> Iterator[World]:
     # A bind that is under way may hold its devices once more after its pod has gone.
     world.mirror.until(lambda: not leftovers(world.mirror, world.namespace), "every bind to end")
     world.leave()
-
-
-def wait_until_free(world: World, scheduler: RunningOperator) -> None:
-    """Waits until no device is taken, and the scheduler knows it."""
-    world.mirror.until(
-        lambda: devices_taken(world.mirror) == 0 and scheduler.metric('dra_scheduler_devices{state="reserved"}') == 0,
-        "free devices",
-    )
 
 
 @pytest.mark.parametrize("case", ONCE, ids=[case.name for case in ONCE])

@@ -129,21 +129,6 @@ def test_documents_of_a_folder_that_are_no_objects_are_mentioned(write: Write) -
     assert dra("simulate", "chart").err == "ignored 1 object of unknown kinds: 1 documents that are no objects\n"
 
 
-@pytest.mark.parametrize(
-    "words",
-    [["simulate", PLACED, "--evict"]],
-)
-def test_what_comes_with_a_later_release_says_so(words: list[str]) -> None:
-    ended = dra(*words)
-    assert ended.code == 2
-    assert len(ended.problems) == 1
-    assert "not in this release" in ended.err
-
-
-def test_without_eviction_is_how_it_is_anyway() -> None:
-    assert dra("simulate", PLACED, "--no-evict").code == 0
-
-
 def test_help_has_examples_and_exit_codes() -> None:
     for command in ("simulate", "check"):
         ended = dra(command, "--help")

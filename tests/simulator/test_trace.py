@@ -30,7 +30,7 @@ def events(*values: KubernetesObject, nodes: int = 1, **limits: int) -> list[dic
     for value in (driver_class(), WANTED, *values, *(node(f"n{number}") for number in range(nodes))):
         cluster.apply(value)
     trace = Trace(stream, **limits)
-    trace.before(cluster, WANTED)
+    trace.before(cluster, WANTED, 0.0)
     trace.after(schedule(cluster, [WANTED]).outcomes[0])
     return [json.loads(line) for line in stream.getvalue().splitlines()]
 

@@ -88,6 +88,7 @@ class PromisedJobs:
 
     def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
         """Promise the victims' place to the job, and return what its pods wait for."""
+        self._reporter.evicting(found)
         displaced = self.held_by(one.pod for one in found.pods if one.standing.tenure is Tenure.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)

@@ -10,6 +10,7 @@ from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import ProvisioningResult
 from dra_scheduling.state.assignments import Nominated, Outcome
+from dra_scheduling.victims.victim_search import Victims
 
 
 class Phase(Enum):
@@ -43,6 +44,9 @@ class CycleReporter(Protocol):
 
     def nominated(self, pods: int) -> None:
         """Take note that the API server has a NodeClaim for so many more pods."""
+
+    def evicting(self, found: Victims) -> None:
+        """Take note that victims were chosen for a job."""
 
     def evicted_in_vain(self, pods: int) -> None:
         """Take note that a promise was given up after so many of its victims were evicted."""
@@ -80,6 +84,9 @@ class SilentReporter:
         """Do nothing."""
 
     def nominated(self, pods: int) -> None:
+        """Do nothing."""
+
+    def evicting(self, found: Victims) -> None:
         """Do nothing."""
 
     def evicted_in_vain(self, pods: int) -> None:

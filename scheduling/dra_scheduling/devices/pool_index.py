@@ -23,7 +23,7 @@ from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
-from dra_scheduling.model.node_selectors import NodeSelector
+from dra_scheduling.model.node_selectors import NodeSelector, Taint
 from dra_scheduling.model.slices import Device, ResourceSlice
 
 __all__ = [
@@ -180,6 +180,11 @@ class PoolIndex:
         """Return the device as its pool's present generation publishes it, or None where it does not."""
         home = self._home(device)
         return None if home is None else home.devices[number_of(home, device.device)]
+
+    def taints(self, device: DeviceID) -> list[Taint]:
+        """Return the NoSchedule and NoExecute taints of a device, from its slice and from rules."""
+        home = self._home(device)
+        return [] if home is None else [one.taint for one in home.taints.get(number_of(home, device.device), ())]
 
     def placement(self, device: DeviceID) -> DevicePlacement | None:
         """Return which nodes reach the device as its pool's present generation publishes it; None where it does not."""

@@ -54,6 +54,8 @@ class Occupant:
             _tenure(cluster, pod), job.queue, job.priority, job.is_preemptible, bool(job.preemptibility)
         )
         self.is_grouped = job.key.kind != LONE_POD
+        self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
+        """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
         self.leaf = cluster.jobs.leaf_of(job, pod) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
 

@@ -20,7 +20,7 @@ MARGIN_SECONDS = 60.0
 
 def expiry(found: Victims, now: float) -> float:
     """Return until when the victims are waited for, in seconds since 1970."""
-    return max([now, *(_end_of(one.pod, now) for one in found.pods)]) + MARGIN_SECONDS
+    return max([now, *(end_of(one.pod, now) for one in found.pods)]) + MARGIN_SECONDS
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
@@ -74,7 +74,8 @@ def is_leaving(cluster: Cluster, uid: str) -> bool:
     return cluster.placements.is_terminating(uid) or cluster.placements.is_victim(uid)
 
 
-def _end_of(pod: Pod, now: float) -> float:
+def end_of(pod: Pod, now: float) -> float:
+    """Return when the grace period of a pod ends that is evicted now, or was before."""
     grace = pod.spec.termination_grace_period_seconds
     end = seconds_of(pod.metadata.deletion_timestamp) or now + (DEFAULT_GRACE_SECONDS if grace is None else grace)
     return min(end, now + LONGEST_GRACE_SECONDS)

@@ -54,7 +54,7 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
             self.tier,
             not self.is_surplus,
             len(self.occupants),
-            first.is_grouped,
+            first.has_pod_group,
             -first.started,
             first.size,
             first.pod.key,

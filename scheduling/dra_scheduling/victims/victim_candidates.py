@@ -13,7 +13,7 @@ from dra_scheduling.victims.bounds import RoomBound
 from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
-from dra_scheduling.victims.units import FREE, Cost, Unit, units_of
+from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
 
 OVERDUE_SECONDS = 30.0
 """So long after the end of its grace period, nobody counts on a pod to go."""
@@ -70,6 +70,24 @@ class Candidates:
     def protect(self, unit: Unit, why: str) -> None:
         """Note why a unit stays."""
         self.protections.update(dict.fromkeys(unit.occupants, why))
+
+    def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:
+        """Return how many other pods stay for which reason. `highest` is the tier of the dearest victim."""
+        protected = self.protections.keys() - victims
+        found = Counter(self.protections[one] for one in protected)
+        others = self._occupants.standings - Counter(one.standing for one in (*victims, *protected))
+        for standing, count in others.items():
+            verdict = self._rights.verdicts[standing]
+            if isinstance(verdict, str):
+                found[verdict] += count
+            elif verdict > highest:
+                is_same_queue = verdict.queue_rank == highest.queue_rank
+                found["ranked above the victims by " + ("priority" if is_same_queue else "their queue's share")] += (
+                    count
+                )
+            elif verdict != FREE:
+                found["not needed: no smaller or younger set of victims was found"] += count
+        return found
 
     def staying(self, nodes: Domain) -> list[str]:
         """Return in words which pods stay in the domain, and which claims they keep from being freed."""

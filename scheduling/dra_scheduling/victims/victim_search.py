@@ -38,6 +38,8 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     cost: Cost
     violating: frozenset[Occupant]
     moves: Mapping[str, Assignment]
+    spared: Mapping[str, int] = {}
+    """The number of other placed pods, by why they stay."""
 
 
 class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
@@ -86,7 +88,10 @@ class VictimSearch:
                 found.append(result)
             else:
                 self._candidates.refused.append((nodes, result))
-        return min(found, key=lambda one: one.cost) if found else self._failure()
+        if not found:
+            return self._failure()
+        best = min(found, key=lambda one: one.cost)
+        return msgspec.structs.replace(best, spared=self._candidates.spared(best.pods, best.cost.tier))
 
     def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
         bounds = self._candidates.bounds(nodes)

@@ -17,6 +17,8 @@ def explanation_as_json(explanation: Explanation) -> dict[str, object]:
     return {
         "pod": str(explanation.pod.key),
         "outcome": explanation.outcome,
+        "job": msgspec.to_builtins(explanation.job),
+        "queues": list(explanation.queues.records),
         "devices": [_held(one) for one in explanation.devices],
         "reasons": reasons_in_plain_values(explanation.reasons),
         "remedies": explanation.remedies,

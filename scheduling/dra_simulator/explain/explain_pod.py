@@ -1,25 +1,31 @@
 """The explanation of one pod: all reasons of every node, and the nearest miss."""
 
 from collections.abc import Iterator, Sequence
+from contextlib import nullcontext
 from itertools import islice
 
 import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster, pod_refusals
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, keeper_of
 from dra_scheduling.state.assignments import Assignment, Outcome
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 from dra_simulator.explain.domain_rows import TermDomains, term_domains
 from dra_simulator.explain.held_devices import HeldDevice, held_by
+from dra_simulator.explain.job_rows import JobExplanation, explain_job
 from dra_simulator.explain.node_rows import NodeGroup, NodeView, folded, view_of
 from dra_simulator.explain.remedies import POD_REMEDIES
 from dra_simulator.explain.score_rows import ScoreGroup, score_groups
 from dra_simulator.explain.single_changes import single_changes
 from dra_simulator.launch.host_views import ProvisioningExplanation, explain_provisioning
+from dra_simulator.queues import QueueReport, queue_report
+from dra_simulator.simulate import Simulation
 from dra_simulator.storage.claim_states import VolumeRow, volume_rows
 
 MOST_TRIED = 8
@@ -53,6 +59,8 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     volumes: tuple[VolumeRow, ...] = ()
     domains: tuple[TermDomains, ...] = ()
     scores: tuple[ScoreGroup, ...] = ()
+    job: JobExplanation | None = None
+    queues: QueueReport = QueueReport()
 
     @property
     def remedies(self) -> list[str]:
@@ -63,16 +71,38 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
 class Listener:
     """Listens for one pod while pods are decided; `explanation` is None until it came."""
 
-    __slots__ = ("explanation", "pod")
+    __slots__ = ("_eviction", "explanation", "pod")
 
-    def __init__(self, pod: Pod) -> None:
+    def __init__(self, pod: Pod, eviction: EvictionSettings) -> None:
+        self._eviction = eviction
         self.pod = pod
         self.explanation: Explanation | None = None
 
-    def before(self, cluster: Cluster, pod: Pod) -> None:
-        """Note what all nodes say to the pod just before it is decided."""
-        if pod.key == self.pod.key:
-            self.explanation = explain(cluster, pod)
+    def in_the_end(self, simulation: Simulation) -> Explanation:
+        """Return the explanation once the simulation is over, also of a pod that never had a turn."""
+        found = self.explanation or _with_job(simulation.cluster, self.pod, self._eviction, simulation.start)
+        evictions = [
+            f"is evicted from node {one.pod.spec.node_name} ({one.reason}"
+            + (f" for {one.preemptor})" if one.preemptor else ")")
+            for one in simulation.evictions
+            if one.pod.key == self.pod.key
+        ]
+        if not evictions:
+            return found
+        is_replaced = found.pod.metadata.uid != self.pod.metadata.uid
+        later = f"; its replacement: {found.outcome}" if is_replaced else ""
+        return msgspec.structs.replace(found, outcome=evictions[-1] + later)
+
+    def before(self, cluster: Cluster, pod: Pod, time: float) -> None:
+        """Note what all nodes say to the pod just before it or its gang is decided."""
+        own = cluster.pod(self.pod.key)
+        if own is None or not cluster.is_pending(own):
+            return
+        job = cluster.jobs.group_of(own)
+        has_turn = pod.key == own.key or (job is not None and job.is_gang and cluster.jobs.group_of(pod) == job)
+        # The turn that chose the victims says more than the later ones, which only wait for them.
+        if has_turn and not (self.explanation and cluster.placements.promise_of(own.metadata.uid)):
+            self.explanation = _with_job(cluster, own, self._eviction, time)
 
     def after(self, outcome: Outcome) -> None:
         """Note how it ended."""
@@ -94,9 +124,11 @@ class Listener:
             self.explanation = msgspec.structs.replace(self.explanation, outcome=f"waits for {waits}")
 
 
-def explain_with_supply(cluster: Cluster, pod: Pod, now: str) -> Explanation:
+def explain_with_supply(
+    cluster: Cluster, pod: Pod, now: str, eviction: EvictionSettings = DEFAULT_EVICTION
+) -> Explanation:
     """Return the explanation of a pod as the cluster is at this time (RFC 3339), nodes to be included."""
-    explanation = explain(cluster, pod)
+    explanation = _with_job(cluster, pod, eviction, seconds_of(now))
     inventory = cluster.inventory
     is_settled = (
         bool(explanation.reasons) or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
@@ -106,6 +138,17 @@ def explain_with_supply(cluster: Cluster, pod: Pod, now: str) -> Explanation:
     keeper = keeper_of(cluster, pod)
     outcome = explanation.outcome if keeper is None else f"waits for NodeClaim {keeper.name}"
     return msgspec.structs.replace(explanation, outcome=outcome, supply=explain_provisioning(cluster, pod, now))
+
+
+def _with_job(cluster: Cluster, pod: Pod, eviction: EvictionSettings, time: float) -> Explanation:
+    has_promise = cluster.placements.promise_of(pod.metadata.uid) is not None
+    with cluster.without_nomination(pod) if has_promise else nullcontext():
+        explanation = explain(cluster, pod)
+    job = explain_job(cluster, pod, eviction, time)
+    if job is None:
+        return explanation
+    path = {name: name for name in reversed(cluster.queues.path(job.queue))} if job.queue else {}
+    return msgspec.structs.replace(explanation, job=job, queues=queue_report(cluster, path))
 
 
 def explain(cluster: Cluster, pod: Pod) -> Explanation:

@@ -7,6 +7,7 @@ from dra_scheduling.basics.resources import amount_text
 from dra_simulator.explain.domain_rows import domains_table
 from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import held_table
+from dra_simulator.explain.job_rows import job_blocks
 from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_simulator.explain.score_rows import score_blocks
@@ -21,14 +22,16 @@ MOST_SHOWN = 20
 def explanation_blocks(explanation: Explanation) -> list[Block]:
     """Return what stands against the pod as such, what the nodes say, and what each request finds there."""
     title = f"Pod {explanation.pod.key}: {explanation.outcome}"
+    job = [] if explanation.job is None else [*job_blocks(explanation.job), *explanation.queues.blocks]
     if explanation.reasons:
         lines = [reason.message for reason in explanation.reasons]
         lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]
-        return [title, volumes_table(explanation.volumes), "\n".join(lines)]
+        return [title, *job, volumes_table(explanation.volumes), "\n".join(lines)]
     shown = explanation.nodes[:MOST_SHOWN]
     said = tuple((_called(group), _text(group.reasons) or "takes the pod") for group in shown)
     blocks: list[Block] = [
         title,
+        *job,
         held_table(explanation.devices),
         volumes_table(explanation.volumes),
         Table(headers=("NODES", "REASON"), rows=said),

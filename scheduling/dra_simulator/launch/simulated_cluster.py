@@ -1,11 +1,13 @@
 """Drives the scheduling loop over files: plays the API server, and where nodes come up providers, kubelets and drivers.
 
 The loop is the operator's. Its writes succeed at once, and time jumps to whenever it has something to do next. While
-nodes are only planned, it stops at the moment that was asked for; where they come up, when nothing changes any more.
+nodes are only planned, it stops at the moment that was asked for; where they come up or evictions are carried out,
+when nothing changes any more.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
+from math import inf
 from typing import Protocol
 
 from msgspec.structs import replace
@@ -18,8 +20,6 @@ from dra_scheduling.cycle.events import (
     BindRequestWrite,
     LeadershipChanged,
     NodeClaimWrite,
-    ObjectChanged,
-    ObjectRemoved,
     WriteResult,
 )
 from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
@@ -28,14 +28,18 @@ from dra_scheduling.cycle.reporter import SilentReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import Nomination, ProvisioningResult, is_in_flight
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
+from dra_scheduling.victims.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.launch.simulated_provider import Arrival, Provider
+from dra_simulator.eviction_rows import VictimChoice, choice_of
+from dra_simulator.launch.simulated_api import SimulatedApi
+from dra_simulator.launch.simulated_evictions import SimulatedEvictions
+from dra_simulator.launch.simulated_provider import Provider
 
 PLANS = PlanSettings(idle_seconds=0.5)
 """Files hold everything at once, so a batch is closed before any pod is tried for the second time."""
@@ -43,6 +47,8 @@ COOLDOWN_SECONDS = 30.0
 """The operator's default (`DRA_COOLDOWN_SECONDS`)."""
 HORIZON_SECONDS = ARRIVAL_SECONDS + 1.0
 """So long after the last change time goes on where nodes come up: what is found later needs another change."""
+EVICTION_HORIZON_SECONDS = 70.0
+"""The same where evictions are carried out: longer than the default grace period of a stale gang."""
 MOST_IDLE_CALLS = 1_000
 """After so many calls without a decision, besides those that the number of pods explains, it ends in any case."""
 MOST_NODES_A_POD = 2
@@ -52,8 +58,8 @@ MOST_NODES_A_POD = 2
 class Watcher(Protocol):
     """Is shown each pod as it is decided."""
 
-    def before(self, cluster: Cluster, pod: Pod) -> None:
-        """The pod is the next one, and this is the cluster as it is then."""
+    def before(self, cluster: Cluster, pod: Pod, time: float, /) -> None:
+        """The pod is the next one at this time (seconds since 1970), and this is the cluster as it is then."""
 
     def after(self, outcome: Outcome) -> None:
         """This became of the pod."""
@@ -70,14 +76,16 @@ class _Reporter(SilentReporter):
 
     def __init__(self, watchers: Sequence[Watcher], now: str) -> None:
         self.cluster = Cluster()
+        self.time = 0.0
         self.steps = 0
+        self.choices: list[VictimChoice] = []
         self._watchers = watchers
         self._now = now
         self._planned: frozenset[str] = frozenset()
 
     def allocating(self, pod: Pod) -> None:
         for watcher in self._watchers:
-            watcher.before(self.cluster, pod)
+            watcher.before(self.cluster, pod, self.time)
 
     def allocated(self, outcome: Outcome, steps: int) -> None:
         self.steps += steps
@@ -98,8 +106,12 @@ class _Reporter(SilentReporter):
         # Who has a NodeClaim from an earlier plan is not planned for.
         if isinstance(outcome, Nominated) and outcome.pod.metadata.uid not in self._planned:
             for watcher in self._watchers:
-                watcher.planning(self.cluster, (outcome.pod,), self._now)
+                if outcome.node_claim or self.cluster.inventory.pools:
+                    watcher.planning(self.cluster, (outcome.pod,), self._now)
                 watcher.planned((nomination_of(outcome),))
+
+    def evicting(self, found: Victims) -> None:
+        self.choices.append(choice_of(self.cluster, found))
 
     def failed(self, phase: object, error: Exception, pods: Sequence[Pod]) -> None:  # noqa: ARG002  the protocol's
         # Nobody reads a log here, and a defect is not to look like an answer.
@@ -126,15 +138,18 @@ class SimulatedCluster:
         settings = replace(settings, cooldown_seconds=COOLDOWN_SECONDS, plan=PLANS)
         self._scheduler = Scheduler(settings, reporter=self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
-        self._time = max(seconds_of(now) - PLANS.idle_seconds, 0.0)
+        self.start = max(seconds_of(now) - PLANS.idle_seconds, 0.0)
+        self.api = SimulatedApi(self._scheduler, self.start)
+        self.evictions = SimulatedEvictions(self.api)
+        self.choices = self._reporter.choices
+        self._is_binding = False
         for value in objects:
-            self._show(value)
-        self._scheduler.observe(LeadershipChanged(is_leading=True), self._time)
+            self.api.put(value)
+        self._scheduler.observe(LeadershipChanged(is_leading=True), self.api.time)
         self._made: dict[str, None] = {}
         self._tries: Counter[str] = Counter()
         self._daemon_steps = 0
         self.outcomes: dict[ObjectKey, Assignment | PodCondition] = {}
-        self.arrived: list[Arrival] = []
 
     @property
     def node_claims(self) -> tuple[NodeClaim, ...]:
@@ -147,19 +162,44 @@ class SimulatedCluster:
         """The search steps so far."""
         return self._reporter.steps + self._daemon_steps
 
-    def run(self, horizon: float = PLANS.idle_seconds) -> None:
-        """Let the loop decide until nothing has changed for so many seconds."""
-        end, idle = self._time + horizon, 0
-        most = MOST_IDLE_CALLS + len(self.cluster.placements.pods)
-        while idle <= most and (when := self._scheduler.next_time()) is not None and when <= end:
-            self._time = max(self._time, when)
-            is_new = self._carry_out(self._scheduler.decide(self._time))
+    def plan(self, horizon: float = PLANS.idle_seconds) -> None:
+        """Let the loop decide until nothing has changed for so many seconds. Nobody is bound or evicted."""
+        self._is_binding = False
+        end, idle = self.api.time + horizon, 0
+        while idle <= self._most_idle and (when := self._scheduler.next_time()) is not None and when <= end:
+            self.api.time = max(self.api.time, when)
+            is_new = self._decide()
             idle = 0 if is_new else idle + 1
             if is_new and horizon > PLANS.idle_seconds:
-                end = self._time + horizon
+                end = self.api.time + horizon
+
+    def run_for(self, seconds: float) -> float:
+        """Let so many seconds pass, in which pods are bound and evicted; return when the next grace period ends."""
+        self._is_binding = True
+        api = self.api
+        end, idle = api.time + max(seconds, PLANS.idle_seconds), 0
+        while True:
+            while (when := self._scheduler.next_time()) is not None and when <= api.time and idle <= self._most_idle:
+                idle = 0 if self._decide() else idle + 1
+            due, when = self.evictions.advance(), self._scheduler.next_time()
+            following = due if when is None or idle > self._most_idle else min(due, when)
+            idle = 0 if following > api.time else idle
+            api.time = min(max(api.time, following), end)
+            if following > end:
+                return due
+
+    def settle(self) -> None:
+        """Let time pass until no pod terminates, and none has been evicted for a while."""
+        due, evicted = inf, -1
+        while due < inf or evicted < len(self.evictions.done):
+            evicted = len(self.evictions.done)
+            if inf > due > self.api.time + EVICTION_HORIZON_SECONDS:
+                # A grace period may last for days, in which pending pods would be retried in vain.
+                self.api.time = due
+            due = self.run_for(EVICTION_HORIZON_SECONDS)
 
     def launch(self, provider: Provider) -> bool:
-        """Let NodeClaims on their way come up, and pods being deleted be gone; return whether there were any."""
+        """Let NodeClaims on their way come up, and victims and terminating pods go; return whether there were any."""
         coming = [claim for _, claim in sorted(self.cluster.inventory.claims.items()) if self._may_come_up(claim)]
         found = [(claim, provider.arrivals(claim)) for claim in coming]
         for claim, arrivals in found:
@@ -167,15 +207,15 @@ class SimulatedCluster:
                 continue
             self._made[claim.name] = None
             self._tries.update(nominee.uid for nominee in nominees_of(claim))
-            self.arrived += arrivals
             daemons = [value for value in arrivals if isinstance(value, Pod) and not value.spec.node_name]
             for value in arrivals:
                 if value not in daemons:
-                    self._show(value)
+                    self.api.put(value)
             self._start(daemons)
-        ended = endings(self.cluster)
-        for event in ended:
-            self._scheduler.observe(event, self._time)
+        self.evictions.carry_out()
+        ended = [pod for pod in self.api.of(Pod) if pod.metadata.is_deleting]
+        for pod in ended:
+            self.evictions.end(pod)
         return bool(ended) or any(arrivals for _, arrivals in found)
 
     def _may_come_up(self, claim: NodeClaim) -> bool:
@@ -183,8 +223,9 @@ class SimulatedCluster:
         is_unused = bool(nominees) and all(self._tries[one.uid] >= MOST_NODES_A_POD for one in nominees)
         return is_in_flight(self.cluster, claim) and not is_unused
 
-    def _show(self, value: KubernetesObject) -> None:
-        self._scheduler.observe(ObjectChanged(value), self._time)
+    @property
+    def _most_idle(self) -> int:
+        return MOST_IDLE_CALLS + len(self.cluster.placements.pods)
 
     def _start(self, daemons: Iterable[Pod]) -> None:
         """Give pods of DaemonSets their devices before any other pod, whoever schedules them."""
@@ -194,55 +235,43 @@ class SimulatedCluster:
             result = schedule(self.cluster, [ours])
             self._daemon_steps += result.search_steps
             if not any(isinstance(outcome, Assignment) for outcome in result.outcomes):
-                self._show(pod)
+                self.api.put(pod)
+
+    def _decide(self) -> bool:
+        self._reporter.time = self.api.time
+        return self._carry_out(self._scheduler.decide(self.api.time))
 
     def _carry_out(self, decisions: Decisions) -> bool:
         """Write the decisions down; return whether any of them is new."""
         told = (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated))
         is_new = any(self.outcomes.get(one.pod.key) != one for one in told) or bool(decisions.withdrawn)
         self.outcomes |= {one.pod.key: one for one in told}
-        for assignment in decisions.assignments:
-            pod = assignment.pod
-            self._scheduler.observe(BindRequestWrite(pod.key, pod.metadata.uid, WriteResult.DONE), self._time)
+        self._write_requests(decisions)
+        self.evictions.stale |= {pod.key: pod for gang in decisions.stale for pod in gang.pods}
         for order in decisions.node_claims:
             self._made[order.claim.name] = None
-            self._scheduler.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self._time)
+            self._scheduler.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self.api.time)
+            if self._is_binding:
+                self.api.put(order.claim)
         for claim in decisions.withdrawn:
-            self._scheduler.observe(ObjectRemoved(claim), self._time)
+            self.api.remove(claim)
         return is_new
+
+    def _write_requests(self, decisions: Decisions) -> None:
+        for one in decisions.withdrawn_promises:
+            if (request := self.api.get(BindRequest, one.pod.key)) is not None:
+                self.api.remove(request)
+        for one in (member for group in (*decisions.promises, *decisions.bind_groups) for member in group.members):
+            self._scheduler.observe(
+                BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE), self.api.time
+            )
+            if one.promise is not None:
+                self.api.write_request(one)
+            elif self._is_binding:
+                self.api.bind(one)
+                self.evictions.started(one.pod)
 
 
 def nomination_of(outcome: Nominated) -> Nomination:
     """Return which host a pod waits for."""
     return Nomination(pod=outcome.pod, node_claim=outcome.node_claim, node=outcome.node)
-
-
-def endings(cluster: Cluster) -> tuple[ObjectChanged | ObjectRemoved, ...]:
-    """Return what happens when the pods that are being deleted are gone.
-
-    A claim that was made for such a pod goes, too. Of others they are no consumers any more, and one without consumers
-    gives its devices back.
-    """
-    leaving = tuple(pod for pod in cluster.placements.pods.values() if pod.metadata.is_deleting)
-    uids = frozenset(pod.metadata.uid for pod in leaving)
-    # With running containers they would count as force-deleted.
-    stopped = (replace(pod, status=replace(pod.status, phase="Succeeded")) for pod in leaving)
-    return (*map(ObjectRemoved, stopped), *(_end_of(claim, uids) for claim in _concerned(cluster, uids)))
-
-
-def _end_of(claim: ResourceClaim, uids: frozenset[str]) -> ObjectChanged | ObjectRemoved:
-    owner = claim.metadata.controller
-    return ObjectRemoved(claim) if owner is not None and owner.uid in uids else ObjectChanged(_without(claim, uids))
-
-
-def _concerned(cluster: Cluster, uids: frozenset[str]) -> Iterator[ResourceClaim]:
-    for claim in cluster.claims.values():
-        owner = claim.metadata.controller
-        if any(user.uid in uids for user in claim.status.reserved_for) or (owner is not None and owner.uid in uids):
-            yield claim
-
-
-def _without(claim: ResourceClaim, uids: frozenset[str]) -> ResourceClaim:
-    left = tuple(user for user in claim.status.reserved_for if user.uid not in uids)
-    status = replace(claim.status, reserved_for=left) if left else ResourceClaimStatus()
-    return replace(claim, status=status)

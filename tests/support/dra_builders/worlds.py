@@ -55,7 +55,7 @@ def _objects(world: Mapping[str, Any]) -> Iterator[Json]:
     for name, said in world.get("claims", {}).items():
         yield write(claim_of(name, said))
     for key, said in world.get("pods", {}).items():
-        for name, copy in _copies(key, said or {}).items():
+        for name, copy in copies(key, said or {}).items():
             yield from pod(name, copy)
 
 
@@ -286,7 +286,7 @@ def _affinity(said: Json) -> Json:
     return found
 
 
-def _copies(key: str, said: Json) -> dict[str, Json]:
+def copies(key: str, said: Json) -> dict[str, Json]:
     if isinstance(said.get("runs"), dict):
         counts = said["runs"].items()
         return {f"{key}-{on}-{number}": {**said, "runs": on} for on, count in counts for number in range(count)}

@@ -165,6 +165,14 @@ def contest(world: World, control_plane: ControlPlane) -> Iterator[World]:
     component.kill()
 
 
+def wait_until_free(world: World, scheduler: RunningOperator) -> None:
+    """Waits until no device is taken, and the scheduler knows it."""
+    world.mirror.until(
+        lambda: devices_taken(world.mirror) == 0 and scheduler.metric('dra_scheduler_devices{state="reserved"}') == 0,
+        "free devices",
+    )
+
+
 def wait_for_rest(world: World, scheduler: RunningOperator, binder: RunningOperator) -> None:
     """Waits until nothing is under way or left over, and both count exactly the devices that the API says are taken."""
 

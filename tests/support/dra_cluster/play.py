@@ -138,14 +138,14 @@ class Play:
         if body["kind"] == "Node":
             body["metadata"].setdefault("labels", {}).setdefault(HOSTNAME, body["metadata"]["name"])
         elif body["kind"] == "Pod":
-            _admit(world, body["spec"])
+            admit(world, body["spec"])
             for owner in body["metadata"].get("ownerReferences", ()):
                 owner["uid"] = self._uids.get((owner["kind"], owner["name"]), owner.get("uid"))
         elif body["kind"] in {"PersistentVolume", "PersistentVolumeClaim"}:
             prebind(body, world.namespace)
         elif body["kind"] in CONTROLLERS:
             return _create_idle(world, body)
-        made = wait_until(lambda: _admitted(world, body), "the server to know what the object names")
+        made = wait_until(lambda: admitted(world, body), "the server to know what the object names")
         if body["kind"] == "Pod" and "status" in body:
             world.patch_status(PODS, body["metadata"]["name"], body["status"])
         return made
@@ -214,7 +214,7 @@ def _create_idle(world: World, workload: Json) -> Json:
     return world.api.delete(REMOVED_FIRST[workload["kind"]], workload["metadata"]["name"], namespace=world.namespace)
 
 
-def _admitted(world: World, body: Json) -> Json | None:
+def admitted(world: World, body: Json) -> Json | None:
     """Creates an object, unless the server does not know its classes or node yet, which are in caches of its own."""
     try:
         return world.create(body)
@@ -224,7 +224,7 @@ def _admitted(world: World, body: Json) -> Json | None:
         raise
 
 
-def _admit(world: World, spec: Json) -> None:
+def admit(world: World, spec: Json) -> None:
     """Lets a pod ask for its priority and overhead by classes: an API server takes them in no other way."""
     if "priority" in spec:
         value = spec.pop("priority")

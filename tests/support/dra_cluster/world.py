@@ -14,6 +14,9 @@ SLICES = "resource.k8s.io/v1/resourceslices"
 CLASSES = "resource.k8s.io/v1/deviceclasses"
 OF_CLUSTER = {
     "Node": NODES,
+    "NodeClaim": "karpenter.sh/v1/nodeclaims",
+    "NodePool": "karpenter.sh/v1/nodepools",
+    "InstanceType": "dra-scheduler.dev/v1alpha1/instancetypes",
     "ResourceSlice": SLICES,
     "DeviceClass": CLASSES,
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",

@@ -1,0 +1,61 @@
+"""The flags that say whether and how pods are evicted."""
+
+import argparse
+from math import inf
+
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.victims.settings import DEFAULT_EVICTION, BudgetPolicy, EvictionMode, EvictionSettings, Prefer
+
+LONGEST_SECONDS = 86_400
+
+
+def add_eviction_flags(command: argparse.ArgumentParser) -> None:
+    """Add the operator's settings for victims."""
+    command.add_argument("--no-evict", action="store_true", help="look for no victims, as DRA_EVICTION=off")
+    command.add_argument(
+        "--prefer",
+        choices=[one.value for one in Prefer],
+        default=DEFAULT_EVICTION.prefer.value,
+        help="whether new nodes or victims are tried first, as DRA_PREFER (default: %(default)s)",
+    )
+    command.add_argument(
+        "--budgets",
+        choices=[one.value for one in BudgetPolicy],
+        default=DEFAULT_EVICTION.budgets.value,
+        help="whether a PodDisruptionBudget may be violated, as DRA_BUDGETS (default: %(default)s)",
+    )
+
+
+def add_duration(command: argparse.ArgumentParser) -> None:
+    """Add the flags that let time pass."""
+    command.add_argument(
+        "--evict",
+        action="store_true",
+        help="carry evictions out: victims terminate, owners replace them, and scheduling goes on until it is stable",
+    )
+    command.add_argument(
+        "--for",
+        dest="seconds",
+        metavar="DURATION",
+        type=_seconds,
+        help="as --evict, but stop after this much simulated time, such as 90s or 10m",
+    )
+
+
+def eviction_of(arguments: argparse.Namespace) -> EvictionSettings:
+    """Return the settings that the flags give."""
+    mode = EvictionMode.OFF if arguments.no_evict else EvictionMode.ON
+    return EvictionSettings(mode=mode, prefer=Prefer(arguments.prefer), budgets=BudgetPolicy(arguments.budgets))
+
+
+def simulated_seconds(arguments: argparse.Namespace) -> float | None:
+    """Return for how long evictions are carried out: None for not at all, infinity until nothing changes."""
+    seconds: float | None = arguments.seconds
+    return inf if seconds is None and arguments.evict else seconds
+
+
+def _seconds(text: str) -> float:
+    seconds = duration_of(text)
+    if seconds is None or not 0 <= seconds <= LONGEST_SECONDS:
+        raise argparse.ArgumentTypeError(f"expected a duration of up to 24h, such as 90s or 10m, got {text!r}")
+    return seconds

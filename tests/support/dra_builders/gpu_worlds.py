@@ -1,0 +1,98 @@
+"""Worlds with GPUs, queues and running pods; `README.md` beside this file has the words."""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from dra_builders.manifests import HOSTNAME, consumer
+from dra_builders.shorthand import CLASSES, Json, claim_of, merged
+from dra_builders.worlds import SOON, copies, made, manifests, standard_classes
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.wire import write
+
+NOW = seconds_of(SOON) - 10
+GPU_CLASS, GPU_NAME = "gpu.nvidia.com", "nvidia.com/gpu"
+NAMES = {"name": GPU_NAME, "plugin": GPU_NAME, "implicit": f"deviceclass.resource.kubernetes.io/{GPU_CLASS}"}
+LABELS = {"budget": "budget", "queue": "kai.scheduler/queue", "is": "kai.scheduler/preemptibility"}
+READY = {"conditions": [{"type": "Ready", "status": "True"}]}
+
+
+def gpu_classes() -> tuple[Json, ...]:
+    """Return the standard classes, and the one of GPUs, which are the devices of driver `a`."""
+    spec = {**CLASSES["a"], "extendedResourceName": GPU_NAME}
+    return (*standard_classes(), made("resource.k8s.io/v1", "DeviceClass", GPU_CLASS, spec=spec))
+
+
+def gpu_manifests(world: Json, now: float = NOW, gpu_class: str = GPU_CLASS) -> Iterator[Json]:
+    """Yield the objects of a world at a time, in seconds since 1970. Running pods get a node's GPUs in order."""
+    for name, said in world.get("quotas", {}).items():
+        yield queue(name, said if isinstance(said, dict) else {"quota": said})
+    for name, said in world.get("budgets", {}).items():
+        status = said if isinstance(said, dict) else {"disruptionsAllowed": said, "currentHealthy": 9}
+        spec = {"selector": {"matchLabels": {"budget": name}}}
+        yield made("policy/v1", "PodDisruptionBudget", name, spec=spec, status=status, namespace="default")
+    nodes = {name: one for key, said in world.get("nodes", {}).items() for name, one in copies(key, said or {}).items()}
+    slices = [
+        {"name": name, "pool": name, "node": name, "devices": [f"g{number}" for number in range(said["gpus"])]}
+        for name, said in nodes.items()
+        if said.get("gpus")
+    ]
+    ready = {name: merged({"labels": {HOSTNAME: name}, "status": READY}, said) for name, said in nodes.items()}
+    yield from manifests({**world, "nodes": ready, "slices": [*slices, *world.get("slices", [])], "pods": {}})
+    taken = Counter[str]()
+    for key, said in world.get("pods", {}).items():
+        for name, one in copies(key, _on_nodes(said, list(nodes))).items():
+            yield from _pod(name, merged(_fields(name, one, now), one), taken, gpu_class)
+
+
+def queue(name: str, said: Json) -> Json:
+    """Return a Queue with the terms for GPUs."""
+    gpu = {"quota": said.get("quota", 0), "limit": said.get("limit", -1), "overQuotaWeight": said.get("weight", 1)}
+    spec = {"resources": {"gpu": gpu, **said.get("resources", {})}, **said.get("spec", {})}
+    return made("scheduling.run.ai/v2", "Queue", name, spec=spec)
+
+
+def _on_nodes(said: Json, nodes: list[str]) -> Json:
+    """Return a pod whose `runs` names every node that a prefix with `*` stands for."""
+    if not isinstance(said.get("runs"), dict):
+        return said
+    runs: Json = {}
+    for key, count in said["runs"].items():
+        runs |= {name: count for name in nodes if name.startswith(key[:-1])} if key.endswith("*") else {key: count}
+    return {**said, "runs": runs}
+
+
+def _fields(name: str, said: Json, now: float) -> Json:
+    found: Json = {"labels": {label: said[word] for word, label in LABELS.items() if word in said}}
+    if said.get("runs"):
+        found["status"] = {"phase": "Running", "startTime": time_of(now - said.get("started", 1000)), **READY}
+    if said.get("moves"):
+        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": f"of-{name}", "controller": True}
+        found["metadata"] = {"ownerReferences": [owner]}
+    if "grace" in said:
+        found["spec"] = {"terminationGracePeriodSeconds": said["grace"]}
+    return found
+
+
+def _pod(name: str, said: Json, taken: Counter[str], gpu_class: str) -> Iterator[Json]:
+    count, node, by = said.get("gpus", 0), said.get("runs"), said.get("by", "template")
+    claim: Json = {"requests": [{"name": "r", "class": gpu_class, "count": count}]}
+    if count and node and by != "plugin":
+        devices = said.get("holds") or [f"g{taken[node] + one}" for one in range(count)]
+        claim |= {"has": [f"{node}/{one}" for one in devices], "users": [name]}
+        taken[node] += count
+    if count:
+        said = merged(said, {"wants": claim} if by == "template" else {"asks": {NAMES[by]: count}})
+    *claims, pod = manifests({"pods": {name: {**said, "count": 0}}})
+    if "has" in claim and by != "template":
+        claims.append(_special_claim(pod, claim))
+        mapping = {"containerName": "main", "resourceName": NAMES[by], "requestName": "r"}
+        named = {"resourceClaimName": f"{name}-extended", "requestMappings": [mapping]}
+        pod = merged(pod, {"status": {"extendedResourceClaimStatus": named}})
+    yield from (*claims, pod)
+
+
+def _special_claim(pod: Json, said: Json) -> Json:
+    user = consumer(pod)
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": user["name"], "uid": user["uid"], "controller": True}
+    meta = {"annotations": {"resource.kubernetes.io/extended-resource-claim": "true"}, "ownerReferences": [owner]}
+    return merged(write(claim_of(f"{user['name']}-extended", said)), {"metadata": meta})
