@@ -174,6 +174,7 @@ def _add_queues(commands: "argparse._SubParsersAction[argparse.ArgumentParser]")
     queues.add_argument("-n", "--namespace", help="list only the waiting jobs of this namespace")
     queues.set_defaults(now=None)
     _add_gates(queues)
+    add_gpu(queues)
     _add_scheduler_names(queues)
     _add_output(queues)
     return queues

@@ -35,7 +35,7 @@ class QueueReport(NamedTuple):
 def run_queues(arguments: argparse.Namespace) -> int:
     """List all queues, or one with its descendants. Raises `UnusableInputError`."""
     objects, _, problems = objects_of(arguments)
-    cluster = Cluster(arguments.scheduler_names, arguments.features)
+    cluster = Cluster(arguments.scheduler_names, arguments.features, gpu=arguments.gpu)
     for value in objects:
         cluster.apply(value)
     report = queue_report(cluster, _labels(cluster, arguments.name, problems), arguments.namespace)

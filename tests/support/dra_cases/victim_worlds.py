@@ -23,7 +23,6 @@ from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSett
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read
 
@@ -87,7 +86,7 @@ class VictimWorld(SilentReporter):
 
     def __init__(self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS) -> None:
         self.now, self.in_vain = NOW, 0
-        self.scheduler = Scheduler(replace(settings, gpu=DeviceResource("gpu", ("a",))), reporter=self)
+        self.scheduler = Scheduler(replace(settings, gpu=replace(settings.gpu, device_classes=("a",), resource_names=())), reporter=self)
         self.objects: dict[tuple[type, str], KubernetesObject] = {}
         self.victims: list[str] = []
         self.says: dict[str, str] = {}
