@@ -129,7 +129,8 @@ def _blocks(
 
 def _rows(tree: QueueTree, one: QueueFigures, label: str, jobs: Jobs) -> Iterator[tuple[str, ...]]:
     """Yield a row for each resource that the queue uses, asks for or has a quota of."""
-    names = [f"{key.namespace}/{key.name}" + (f" ({len(pods)} pods)" if pods[1:] else "") for key, pods in jobs.items()]
+    # By its first pod: the name of a job's group ends in a UID.
+    names = [f"{first.key} (+{len(others)})" if others else str(first.key) for first, *others in jobs.values()]
     waiting, usage = in_short(names, SHOWN_JOBS), _usage(tree, one)
     used = [
         name

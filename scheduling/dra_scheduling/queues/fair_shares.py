@@ -26,6 +26,8 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
     """By resource, then by queue."""
     contended: frozenset[str]
     """The resources of which queues ask for more than there is."""
+    _deserved: dict[str, Amounts] = {}
+    _entitled: dict[str, Amounts] = {}
 
     def fair_share(self, queue: str) -> Amounts:
         """Return the queue's share of every resource. It is never more than the queue asks for."""
@@ -33,12 +35,17 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
 
     def deserved(self, queue: str) -> Amounts:
         """Return the queue's quota of every resource, cut to its limit."""
-        terms = self.tree.terms(queue)
-        return {resource: min(terms.allowance(resource)[:2]) for resource in self.shares}
+        if queue not in self._deserved:
+            terms = self.tree.terms(queue)
+            self._deserved[queue] = {resource: min(terms.allowance(resource)[:2]) for resource in self.shares}
+        return self._deserved[queue]
 
     def entitled(self, queue: str) -> Amounts:
         """Return the larger of quota and fair share: KAI's allocatable share."""
-        return {name: max(quota, self.shares[name].get(queue, 0)) for name, quota in self.deserved(queue).items()}
+        if queue not in self._entitled:
+            quotas = self.deserved(queue).items()
+            self._entitled[queue] = {name: max(quota, self.shares[name].get(queue, 0)) for name, quota in quotas}
+        return self._entitled[queue]
 
     def dominant_share(self, held: Amounts, entitled: Amounts) -> float:
         """Return the largest part of its entitlement that a queue holds; an unlimited one counts as the cluster."""

@@ -5,6 +5,8 @@ right to take its place back, which is what keeps reclaim from looping. Only `st
 already losing pods does not pay for them twice.
 """
 
+from collections.abc import Mapping
+
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -15,19 +17,23 @@ SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | 
 
 
 class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
-    """A pending job: `demand` is what its queue would be charged for the pods that are to be placed now."""
+    """A pending job: `demand` is what its queue would be charged for the pods that are to be placed now.
+
+    `released` is what it takes from jobs of its own queue at the same time.
+    """
 
     queue: str
     demand: Amounts
     is_preemptible: bool = True
+    released: Amounts = {}
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
-    """What a queue is charged for pods that are evicted together. `is_surplus`: their gang runs on without them."""
+    """What a queue is charged for pods that are evicted together. `surplus` is the part above their job's minimum."""
 
     queue: str
     amounts: Amounts
-    is_surplus: bool = False
+    surplus: Amounts = {}
 
 
 class _Position(msgspec.Struct, frozen=True):
@@ -45,6 +51,7 @@ class ReclaimRights:
     def __init__(self, table: ShareTable, reclaimer: Reclaimer, victim_queues: frozenset[str]) -> None:
         """`victim_queues` are all queues whose jobs will be asked about."""
         self._table = table
+        self._released = reclaimer.released
         self._demand = {name: amount for name, amount in reclaimer.demand.items() if amount and name in table.shares}
         self.refusal = self._own_refusal(reclaimer)
         """Why the job may not reclaim at all, or None."""
@@ -73,20 +80,43 @@ class ReclaimRights:
         if self.refusal is not None:
             return self.refusal
         own, other = self._pairs[victim.queue]
-        left = {name: other.held.get(name, 0) - taken.get(name, 0) for name in self._at_stake(victim)}
+        last = _last_part(victim)
+        rests = plus(plus(other.held, taken, -1), victim.amounts, -1)
+        left = {name: rests[name] + last[name] for name in self._at_stake(victim)}
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
-        wanted = {name: own.held.get(name, 0) + amount for name, amount in self._demand.items()}
+        wanted = {
+            name: own.held.get(name, 0) - self._released.get(name, 0) + amount for name, amount in self._demand.items()
+        }
         if all(amount <= own.deserved[name] for name, amount in wanted.items()):
             return None
-        after = {name: left[name] - victim.amounts[name] for name in over if left[name] > other.entitled[name]}
+        after = {name: rests[name] for name in over if left[name] > other.entitled[name]}
         if not after:
             return _refusal("WithinFairShare", f"queue {other.name} has nothing above its fair share left to reclaim")
         # An earlier victim that fits into the quota again could evict the reclaimer, which is above its own.
         if all(name in smallest and rest + smallest[name] <= other.deserved[name] for name, rest in after.items()):
             return _refusal("WithinQuota", f"queue {other.name} would lose a job that fits into its quota")
         return self._saturation_refusal(own, wanted, other, after)
+
+    def hardship(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
+        """Return why other victims would be better: a queue is at its share already, or would fall below its quota.
+
+        That queue would reclaim in turn, and one more job would be evicted. `taken` is by queue, ancestors included.
+        """
+        table, at_stake = self._table, self._at_stake(victim)
+        for queue in self.losers(victim):
+            left = plus(table.charges.staying(queue), taken.get(queue, NO_AMOUNTS), -1)
+            entitled, deserved = table.entitled(queue), table.deserved(queue)
+            over = (name for name in at_stake if left.get(name, 0) > entitled[name])
+            if not any(left[name] - victim.amounts[name] >= deserved[name] for name in over):
+                return _refusal("WithinFairShare", f"queue {queue} would fall below its fair share")
+        return None
+
+    def losers(self, victim: VictimCharge) -> tuple[str, ...]:
+        """Return the victim's queue and its ancestors, up to the payer."""
+        path = self._table.tree.path(victim.queue)
+        return path[: path.index(self.payer(victim)) + 1]
 
     def _saturation_refusal(self, own: _Position, wanted: Amounts, other: _Position, after: Amounts) -> Refusal | None:
         """Return a refusal if the reclaimer's department would end up above its share, and no less than the other."""
@@ -114,7 +144,8 @@ class ReclaimRights:
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
             if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
-        if excess := self._excess(table.charges.staying(job.queue), table.fair_share(job.queue), "fair share"):
+        held = plus(table.charges.staying(job.queue), job.released, -1)
+        if excess := self._excess(held, table.fair_share(job.queue), "fair share"):
             return _refusal("OverFairShare", f"queue {job.queue} {excess}")
         return None
 
@@ -139,11 +170,21 @@ class VictimTally:
         taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
         refusal = self._rights.protection(victim, taken, smallest)
         if refusal is None:
-            self._taken[payer] = plus(taken, victim.amounts)
-            for name, amount in () if victim.is_surplus else victim.amounts.items():
-                if amount:
+            for queue in self._rights.losers(victim):
+                self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), victim.amounts)
+            for name, amount in plus(victim.amounts, victim.surplus, -1).items():
+                if amount > 0:
                     smallest[name] = min(amount, smallest.get(name, amount))
         return refusal
+
+    def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
+        """Like `take`, but refuse a victim that causes `hardship`."""
+        return self._rights.hardship(victim, self._taken) or self.take(victim)
+
+
+def _last_part(victim: VictimCharge) -> Amounts:
+    """Return the part that needs the strongest justification: a job's minimum goes after its surplus."""
+    return victim.amounts if victim.surplus == victim.amounts else plus(victim.amounts, victim.surplus, -1)
 
 
 def _refusal(reason: str, message: str) -> Refusal:

@@ -34,6 +34,7 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
 
     reason: str
     pods: Sequence[Occupant]
+    units: Sequence[Unit]
     assignments: tuple[Assignment, ...]
     cost: Cost
     violating: frozenset[Occupant]
@@ -190,6 +191,7 @@ class VictimSearch:
         return Victims(
             reason=self._rights.reason,
             pods=pods,
+            units=solution.units,
             assignments=solution.assignments,
             cost=cost_of(solution.units, len(violating)),
             violating=violating,

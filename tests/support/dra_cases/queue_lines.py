@@ -9,6 +9,7 @@
 | and | `!` terminating, `^` needs one rack, and last `@0,1` the nodes of its first pods |
 
 Sizes are GPUs that claims ask for, or cores. A size below 1 is a share of a GPU.
+Beside GPUs, `c` gives the cores of a node or a pod, and the cpu quota of a queue.
 """
 
 import re
@@ -55,7 +56,7 @@ class QueueLine(VictimWorld):
         self.put(*map(read, standard_classes()), *map(self._queue, queues.split(";")))
         self._add(topologies={"default": {"levels": ["rack"]}})
         for number, size in enumerate(nodes.split("+")):
-            self._add_node(f"n{number}", int(size))
+            self._add_node(f"n{number}", *map(int, size.split("c")))
         for text, default in ((running, "0," * 99), (pending, "")):
             for stem, first, last, size, words, places in JOB.findall(text):
                 for number in range(int(first), int(last or first) + 1):
@@ -94,10 +95,12 @@ class QueueLine(VictimWorld):
         said = {"q": 0.0, "w": 1.0, "l": -1.0, "p": 100.0} | {key: float(value) for key, value in WORD.findall(rest)}
         quota, limit = (said[key] * (1000 if self._resource == "cpu" and said[key] > 0 else 1) for key in "ql")
         resources = QueueResources(**{self._resource: QueueResource(quota, limit, said["w"])})
+        if "c" in said:
+            resources = replace(resources, cpu=QueueResource(said["c"] * 1000, -1, said["w"]))
         return queue(path, priority=int(said["p"]), resources=resources)
 
-    def _add_node(self, name: str, size: int) -> None:
-        self._add(nodes={name: {"cpu": size if self._resource == "cpu" else 99, "labels": {"rack": name}}})
+    def _add_node(self, name: str, size: int, cores: int = 99) -> None:
+        self._add(nodes={name: {"cpu": size if self._resource == "cpu" else cores, "labels": {"rack": name}}})
         if self._resource == "gpu":
             self._free[name] = [TENTHS] * size
             devices = [{"name": f"g{n}", "has": {"tenths": TENTHS}, "shared": self._has_shares} for n in range(size)]
@@ -117,10 +120,16 @@ class QueueLine(VictimWorld):
                 "priority": int(words.get("p", 50)),
                 "metadata": {"creationTimestamp": born, "ownerReferences": [OWNER]},
                 **self._asking(size),
+                **({"cpu": words["c"]} if "c" in words else {}),
             }
             if index < len(nodes):
                 node = f"n{nodes[index]}"
-                said = {**said, "runs": node, "deleting": "!" in words, "status": {"phase": "Running", "startTime": born}}
+                said = {
+                    **said,
+                    "runs": node,
+                    "deleting": "!" in words,
+                    "status": {"phase": "Running", "startTime": born},
+                }
                 if "wants" in said:
                     said["wants"] = {**said["wants"], "has": self._taken(node, size), "users": [pod]}
             self._add(pods={pod: said})

@@ -86,7 +86,9 @@ class VictimWorld(SilentReporter):
 
     def __init__(self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS) -> None:
         self.now, self.in_vain = NOW, 0
-        self.scheduler = Scheduler(replace(settings, gpu=replace(settings.gpu, device_classes=("a",), resource_names=())), reporter=self)
+        self.scheduler = Scheduler(
+            replace(settings, gpu=replace(settings.gpu, device_classes=("a",), resource_names=())), reporter=self
+        )
         self.objects: dict[tuple[type, str], KubernetesObject] = {}
         self.victims: list[str] = []
         self.says: dict[str, str] = {}

@@ -1,0 +1,148 @@
+"""The rights to reclaim from other queues, applied to units of victims."""
+
+from collections.abc import Mapping, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.model.bindrequests import RECLAIM
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
+from dra_scheduling.queues.queue_order import in_victim_order
+from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
+from dra_scheduling.victims.occupants import Occupant, Occupants, Standing, Tenure
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.units import FREE, Unit, occupants_of, units_of
+
+
+class Reclaim(Rights):
+    """Victims are of other queues that hold more than they are entitled to."""
+
+    reason = RECLAIM
+    title = "reclaim"
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
+        cluster, job = occupants.cluster, preemptor.job
+        table, demand = cluster.shares.current(), cluster.charges.demand(preemptor.pods[: preemptor.count])
+        queues = {one.queue for one in occupants.standings if one.tenure is not Tenure.FOREIGN} - {job.queue}
+        reclaimer = Reclaimer(queue=job.queue, demand=demand, is_preemptible=job.is_preemptible, released=released)
+        self._table, self._reclaimer = table, reclaimer
+        self._rights = ReclaimRights(table, reclaimer, frozenset(queues))
+        self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
+        self._ranks: dict[str, int | str] = {queue: self._queue_protection(queue, demand) for queue in sorted(queues)}
+        payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
+        self._ranks |= {queue: rank for rank, queue in enumerate(in_victim_order(table, payers, lambda _: NO_AMOUNTS))}
+        super().__init__(occupants, preemptor)
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether another queue has pods."""
+        return bool(self._ranks)
+
+    def protection(self, unit: Unit) -> str:
+        """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
+        pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
+        refusal = self._take(self._rights.tally(), self._charge((unit,), list(pods)))
+        return "" if refusal is None else refusal.message
+
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units that would take too much from their queue. Only the largest may cross its share."""
+        return self._refused(self._rights, units)
+
+    def is_sparing(self, units: Sequence[Unit]) -> bool:
+        """Whether `SparingReclaim` would allow these victims, too."""
+        tally = self._rights.tally()
+        return not any(
+            tally.take_sparingly(one) for one, _ in self._charges([one for one in units if one.tier != FREE])
+        )
+
+    def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
+        return tally.take(charge)
+
+    def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
+        tally = rights.tally()
+        refusals = [(self._take(tally, charge), chunk) for charge, chunk in self._charges(units)]
+        return {unit: refusal.message for refusal, chunk in refusals if refusal for unit in chunk}
+
+    def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
+        charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
+        charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
+        return charges
+
+    def _queue_rank(self, standing: Standing) -> int | str:
+        return self._ranks.get(standing.queue, "of the same queue")
+
+    def _queue_protection(self, queue: str, demand: Amounts) -> str:
+        """Return why not even the smallest victim may be taken from the queue."""
+        found = [self._rights.protection(VictimCharge(queue=queue, amounts={name: 1})) for name in sorted(demand)]
+        return found[0].message if found and found[0] and all(found) else ""
+
+    def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
+        queue = units[0].job.queue
+        amounts = self._freed(queue, pods)
+        if all(unit.is_surplus for unit in units):
+            return VictimCharge(queue=queue, amounts=amounts, surplus=amounts)
+        members = [
+            (one, unit.tier) for unit in units if not unit.is_surplus and unit.occupants[1:] for one in unit.occupants
+        ]
+        surplus = occupants_of(unit for unit in units_of(self._occupants, members) if unit.is_surplus)
+        return VictimCharge(queue=queue, amounts=amounts, surplus=self._freed(queue, surplus))
+
+    def _freed(self, queue: str, pods: Sequence[Occupant]) -> Amounts:
+        return self._cluster.charges.freed_by([one.pod for one in pods]).get(queue, NO_AMOUNTS) if pods else NO_AMOUNTS
+
+    def _consumers(self, unit: Unit) -> list[Occupant]:
+        uids = (user.uid for one in unit.occupants for claim in one.claims for user in claim.status.reserved_for)
+        return list(filter(None, map(self._occupants.by_uid.get, uids)))
+
+    def _chunks(self, units: Sequence[Unit]) -> list[list[Unit]]:
+        """Return the units in sets that are charged together, because they share pods or claims."""
+        chunks: dict[Unit, list[Unit]] = {}
+        first_with: dict[Occupant, Unit] = {}
+        for unit in units:
+            chunks[unit] = [unit]
+            for one in (*unit.occupants, *self._consumers(unit)):
+                other = first_with.setdefault(one, unit)
+                if chunks[other] is not chunks[unit] and other.job.queue == unit.job.queue:
+                    merged = chunks[other] + chunks[unit]
+                    chunks.update(dict.fromkeys(merged, merged))
+        return [chunk for unit, chunk in chunks.items() if chunk[0] is unit]
+
+
+class SparingReclaim(Reclaim):
+    """Victims are of queues above their fair share, and leave them their quota."""
+
+    def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
+        return tally.take_sparingly(charge)
+
+
+class ReclaimAndPreempt(Reclaim):
+    """Victims may also be of lower priority in the job's own queue, which makes room in that queue's share."""
+
+    title = "reclaim with preemption"
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, own: Sequence[Occupant]) -> None:
+        """`own` are the pods that the job may preempt."""
+        freed = occupants.cluster.charges.freed_by([one.pod for one in own])
+        super().__init__(occupants, preemptor, freed.get(preemptor.job.queue, NO_AMOUNTS))
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether another queue could lose pods if all of these were preempted."""
+        return any(isinstance(rank, int) for rank in self._ranks.values())
+
+    def protection(self, unit: Unit) -> str:
+        """Return why a unit of another queue stays."""
+        return "" if unit.job.queue == self._job.queue else super().protection(unit)
+
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return the units of other queues that may not go. Own pods that were put back justify nothing."""
+        queue = self._job.queue
+        others = [unit for unit in units if unit.job.queue != queue]
+        released = self._freed(queue, occupants_of(unit for unit in units if unit.job.queue == queue))
+        queues = frozenset(unit.job.queue for unit in others)
+        return self._refused(ReclaimRights(self._table, replace(self._reclaimer, released=released), queues), others)
+
+    def _queue_rank(self, standing: Standing) -> int | str:
+        is_preempted = standing.queue == self._job.queue and standing.priority < self._job.priority
+        return -1 if is_preempted else super()._queue_rank(standing)
