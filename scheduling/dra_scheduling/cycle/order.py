@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import place_in
-from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.pods import Pod, Rank, Turn
 
 NO_QUEUE = ""
@@ -83,13 +83,8 @@ class JobPositions:
         """Return how many pods the job lacks; negative if it has a surplus."""
         if job.key not in self._missing:
             counts = self._cluster.jobs.counts(job)
-            missing = _fewest_pods(job.root) - counts.total()
-            self._missing[job.key] = missing if job.root.is_satisfied(counts) else max(1, missing)
+            self._missing[job.key] = job.root.lacking(counts) or job.root.lacking({}) - counts.total()
         return self._missing[job.key]
-
-
-def _fewest_pods(group: MemberGroup) -> int:
-    return sum(sorted(map(_fewest_pods, group.children))[: group.minimum]) if group.children else group.minimum
 
 
 def _place(cluster: Cluster, pod: Pod) -> int | None:

@@ -63,6 +63,12 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         """Yield the groups that pods belong to."""
         return (group for group in self.walk() if not group.children)
 
+    def lacking(self, counts: Mapping[str, int]) -> int:
+        """Return the fewest further pods that meet the minimum, given the number of pods by name of leaf."""
+        if not self.children:
+            return max(self.minimum - counts.get(self.name, 0), 0)
+        return sum(sorted(child.lacking(counts) for child in self.children)[: self.minimum])
+
     def is_satisfied(self, counts: Mapping[str, int]) -> bool:
         """Whether the minimum is met, given the number of pods by name of leaf."""
         if not self.children:

@@ -1,7 +1,7 @@
 """The job for which victims are searched: its pending pods, what they demand, and where they could go."""
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Sequence
 
 import msgspec
 
@@ -11,7 +11,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import LONE_POD, Job, MemberGroup
+from dra_scheduling.jobs.job import LONE_POD, Job
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
@@ -73,7 +73,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preempto
         if not isinstance(found, Refusal):
             classes.append(found)
             claims.update(item.claim.key for item in resolved.unallocated)
-    count = max(_lacking(job.root, cluster.jobs.counts(job)), 1) if job.is_gang else 1
+    count = max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1
     if len(classes) < count:
         return None
     local, shares = Counter(one.local or one for one in classes), claims.total() > len(claims)
@@ -94,9 +94,3 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preempto
 def _domains(cluster: Cluster, job: Job) -> list[list[str]]:
     required = required_domains(cluster, job)
     return [sorted(cluster.nodes)] if required is None else list(required.values())
-
-
-def _lacking(group: MemberGroup, counts: Mapping[str, int]) -> int:
-    if not group.children:
-        return max(group.minimum - counts.get(group.name, 0), 0)
-    return sum(sorted(_lacking(child, counts) for child in group.children)[: group.minimum])

@@ -5,7 +5,7 @@
 | nodes | sizes joined by `+`; every node is a rack of its own |
 | queues | joined by `;`: a name or `PARENT/NAME`, then `q` quota (0), `w` weight (1), `l` limit, `p` priority |
 | a job | `a1=2` is a pod of size 2 in queue `a`, and `a1-4=2` four such jobs. Earlier jobs are older |
-| after it | `x` pods, `m` minimum (all), `s` minimum of each of two subgroups, `p` priority (50), `d` preemption delay |
+| after it | `x` pods, `m` minimum (all), `s` minimum of each of two subgroups, `p` priority (50), `d` delay |
 | and | `!` terminating, `^` needs one rack, and last `@0,1` the nodes of its first pods |
 
 Sizes are GPUs that claims ask for, or cores. A size below 1 is a share of a GPU.
