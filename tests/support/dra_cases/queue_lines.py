@@ -118,7 +118,7 @@ class QueueLine(VictimWorld):
             said = self._pods[pod] = {
                 "group": f"{name}/{'uv'[2 * index // count]}" if halves else name,
                 "priority": int(words.get("p", 50)),
-                "metadata": {"creationTimestamp": born, "ownerReferences": [OWNER]},
+                "metadata": {"creationTimestamp": born, "ownerReferences": [{**OWNER, "name": name, "uid": name}]},
                 **self._asking(size),
                 **({"cpu": words["c"]} if "c" in words else {}),
             }
