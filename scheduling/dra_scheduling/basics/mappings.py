@@ -18,9 +18,12 @@ def exchange(items: dict[Key, Item], key: Key, item: Item | None) -> Item | None
     return before
 
 
-def add_count(counts: dict[Key, int], key: Key, step: int) -> None:
-    """Add to a count, and remove it at zero."""
-    exchange(counts, key, counts.get(key, 0) + step or None)
+def add_count(counts: dict[Key, int], key: Key, step: int) -> int:
+    """Add to a count and return it; a count of zero is not stored."""
+    count = counts[key] = counts.get(key, 0) + step
+    if not count:
+        del counts[key]
+    return count
 
 
 def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | None, now: Key | None) -> None:

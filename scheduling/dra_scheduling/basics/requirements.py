@@ -16,6 +16,8 @@ from kube_cel.functions_kube import has_shape
 NODE_NAME_FIELD = "metadata.name"
 HOSTNAME_LABEL = "kubernetes.io/hostname"
 ZONE_LABEL = "topology.kubernetes.io/zone"
+REGION_LABEL = "topology.kubernetes.io/region"
+BETA_ZONE, BETA_REGION = "failure-domain.beta.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/region"
 WELL_KNOWN_LABELS = frozenset(
     {
         "karpenter.sh/capacity-type",
@@ -24,8 +26,8 @@ WELL_KNOWN_LABELS = frozenset(
         "kubernetes.io/os",
         "node.kubernetes.io/instance-type",
         "node.kubernetes.io/windows-build",
-        "topology.kubernetes.io/region",
-        "topology.kubernetes.io/zone",
+        REGION_LABEL,
+        ZONE_LABEL,
     }
 )
 """Labels that every new node gets, whatever is required of it."""
@@ -33,8 +35,8 @@ FORMER_NAMES = {
     "beta.kubernetes.io/arch": "kubernetes.io/arch",
     "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",
     "beta.kubernetes.io/os": "kubernetes.io/os",
-    "failure-domain.beta.kubernetes.io/region": "topology.kubernetes.io/region",
-    "failure-domain.beta.kubernetes.io/zone": "topology.kubernetes.io/zone",
+    BETA_REGION: REGION_LABEL,
+    BETA_ZONE: ZONE_LABEL,
 }
 MOST_DIGITS = 19
 SHOWN_AFFINITY = 160

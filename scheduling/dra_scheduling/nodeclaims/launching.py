@@ -11,7 +11,6 @@ from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.inventory.reservations import InUse
 from dra_scheduling.model.instancetypes import InstanceOffering
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
 from kube_cel.quantity import Quantity
 
 ARCHITECTURE = "kubernetes.io/arch"
@@ -51,8 +50,7 @@ def chosen(claim: NodeClaim, types: Iterable[Expanded], in_use: InUse = NOTHING_
     if not found:
         return None
     _, _, offering, expanded, known = min(found, key=lambda entry: entry[:2])
-    of_drivers = {key: offering.zone for name, key in DRIVER_ZONE_KEYS.items() if name in expanded.volume_attach_limits}
-    return Instance(expanded=expanded, offering=offering, labels=of_drivers | _labels(known))
+    return Instance(expanded=expanded, offering=offering, labels=_labels(known))
 
 
 def _is_left(name: str, offering: InstanceOffering, in_use: InUse) -> bool:

@@ -1,13 +1,18 @@
 """The labels that a host of a plan can still get, and the node that affinity and spread count in its place."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
-from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, Requirement, Requirements
+from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, ZONE_LABEL, Requirement, Requirements
 from dra_scheduling.inventory.daemonset_overhead import MADE_NODE
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.pods import Node, NodeSpec
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
+from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
+
+ZONE_ALIASES = frozenset(DRIVER_ZONE_KEYS.values())
+ALIASES = FORMER_NAMES | dict.fromkeys(sorted(ZONE_ALIASES), ZONE_LABEL)
+"""The copies of labels that plans expect on a new node: deprecated names, and the zones of CSI drivers."""
 
 
 class HostLabels(NamedTuple):
@@ -56,10 +61,19 @@ class HostLabels(NamedTuple):
             known = known.narrowed(machine.requirements)
             offerings = (one.requirements for one in machine.offerings)
             known = known.narrowed(next(one for one in offerings if known.conflict(one) is None))
-        required = (*known.by_key.values(), *MADE_NODE.by_key.values())
-        labels = {one.key: min(one.values) for one in required if one.values and not one.excludes}
-        former = {name: labels[present] for name, present in FORMER_NAMES.items() if present in labels}
-        return former | labels | {HOSTNAME_LABEL: self.hostname}
+        labels = sample_labels((*known.by_key.values(), *MADE_NODE.by_key.values()))
+        # A plan cannot pin a driver's zone label, so affinity and spread must not see one.
+        return with_aliases(labels, FORMER_NAMES) | {HOSTNAME_LABEL: self.hostname}
+
+
+def sample_labels(requirements: Iterable[Requirement]) -> dict[str, str]:
+    """Return the first value of each label whose values are listed."""
+    return {one.key: min(one.values) for one in requirements if one.values and not one.excludes}
+
+
+def with_aliases(labels: Mapping[str, str], aliases: Mapping[str, str] = ALIASES) -> dict[str, str]:
+    """Return the labels with a copy under each alias that is not set."""
+    return {**{alias: labels[key] for alias, key in aliases.items() if key in labels}, **labels}
 
 
 def present_name(key: str) -> str:

@@ -11,24 +11,29 @@ from itertools import islice
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.requirements import FORMER_NAMES, Requirement, Requirements, merged, on_new_nodes
+from dra_scheduling.basics.requirements import (
+    ZONE_LABEL,
+    Requirement,
+    Requirements,
+    merged,
+    on_new_nodes,
+)
 from dra_scheduling.fit.node_volume_limits import limit_exceeded, wanted_attachments
 from dra_scheduling.fit.volume_restrictions import WantedDisks, restrictions
 from dra_scheduling.fit.volume_zone import volume_zones, zone_refusal
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.host_labels import ALIASES, ZONE_ALIASES, sample_labels, with_aliases
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS
 from dra_scheduling.state.assignments import VolumeUse
-from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS
 from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, pod_volumes, volume_refusal, volume_title
 from dra_scheduling.volumes.segment_offers import SegmentOffer, classes_of, offers_of
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.volumes.volume_matching import VolumeMatch, VolumeSite, bindings_of, find_bindings, match_volumes
-from dra_scheduling.volumes.volume_topology import ZONE, Access, Labels, access_text
+from dra_scheduling.volumes.volume_topology import Access, Labels, access_text
 
 Narrowing = tuple[Requirement, ...]
-ZONE_ALIASES = frozenset(DRIVER_ZONE_KEYS.values())
 
 
 class HostVolumes:
@@ -133,7 +138,7 @@ class HostVolumes:
 
     def _offers(self, claims: PodVolumes) -> list[SegmentOffer]:
         """Return the offers of all segments but those of labels that a new node cannot have, such as hostnames."""
-        keys = {*self._known.by_key, *self._known.open_keys, *FORMER_NAMES, *ZONE_ALIASES}
+        keys = {*self._known.by_key, *self._known.open_keys, *ALIASES}
         supplies = ((name, self._book.supply(name)) for name in classes_of(claims.delayed))
         return [one for name, supply in supplies for one in offers_of(name, supply.segments_by(keys), claims.delayed)]
 
@@ -153,17 +158,10 @@ class HostVolumes:
             return [()]
         aliases = ZONE_ALIASES.difference(self._known.by_key)
         terms = filter(None, map(on_new_nodes, access))
-        return [merged(replace(one, key=ZONE) if one.key in aliases else one for one in term) for term in terms]
+        return [merged(replace(one, key=ZONE_LABEL) if one.key in aliases else one for one in term) for term in terms]
 
     def _labels(self) -> Labels:
         """Return the labels of the node; for a future one, those of one node that it can become."""
         if self._spec.origin is Origin.THERE and self._spec.node is not None:
             return self._spec.node.labels
-        labels = {key: min(one.values) for key, one in self._known.by_key.items() if one.values and not one.excludes}
-        return with_aliases(labels)
-
-
-def with_aliases(labels: Labels) -> Labels:
-    """Return a new node's labels with the copies that plans expect: deprecated names, and the zones of CSI drivers."""
-    names = FORMER_NAMES | dict.fromkeys(ZONE_ALIASES, ZONE)
-    return {**{alias: labels[key] for alias, key in names.items() if key in labels}, **labels}
+        return with_aliases(sample_labels(self._known.by_key.values()))

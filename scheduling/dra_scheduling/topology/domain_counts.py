@@ -7,6 +7,7 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.topology.node_sets import NodeMask, NodeSets, Partition
@@ -108,7 +109,7 @@ class DomainCounts:
         members = self._members()[domain] if self._revision == self._nodes.revision else 0
         for level, step in ((len(pods) - change, -1), (len(pods), 1)):
             if level:
-                add_to(self._histogram, level, step)
+                add_count(self._histogram, level, step)
                 toggle(self._levels, level, members)
 
     def levels(self) -> Mapping[int, NodeMask]:
@@ -152,14 +153,6 @@ class DomainCounts:
     def _members(self) -> Mapping[str, NodeMask]:
         """Return all nodes by domain: a node that does not take part is still judged by its domain."""
         return self._nodes.table(self._all_nodes).members
-
-
-def add_to(counts: dict[Value, int], key: Value, change: int) -> int:
-    """Change a count and return it; a count of zero is not stored."""
-    count = counts[key] = counts.get(key, 0) + change
-    if not count:
-        del counts[key]
-    return count
 
 
 def toggle(groups: dict[Value, NodeMask], key: Value, nodes: NodeMask) -> None:

@@ -8,9 +8,10 @@ from collections.abc import Iterable
 import msgspec
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.topology.domain_counts import DomainCounts, Layer, add_to
+from dra_scheduling.topology.domain_counts import DomainCounts, Layer
 from dra_scheduling.topology.pod_selectors import NamespaceLabels, SelectorIndex
 from dra_scheduling.topology.pod_terms import AffinityTerm
 
@@ -37,7 +38,7 @@ class KnownTerms:
     def count_placed(self, pod: ObjectKey, terms: Iterable[AffinityTerm], change: int) -> None:
         """Add the terms of a placed pod (`change` is 1) or remove them (-1)."""
         for term in terms:
-            add_to(self._use(term, change).placed, pod, change)
+            add_count(self._use(term, change).placed, pod, change)
 
     def count_pending(self, terms: Iterable[AffinityTerm], change: int) -> None:
         """Add the terms of a pending pod (`change` is 1) or remove them (-1)."""

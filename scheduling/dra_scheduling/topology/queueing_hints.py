@@ -4,7 +4,8 @@ from collections.abc import Iterator
 
 import msgspec
 
-from dra_scheduling.topology.domain_counts import SelectedPods, add_to
+from dra_scheduling.basics.mappings import add_count
+from dra_scheduling.topology.domain_counts import SelectedPods
 from dra_scheduling.topology.placed_pods import PlacedPod
 from dra_scheduling.topology.pod_selectors import NamespaceLabels, SelectorIndex
 from dra_scheduling.topology.pod_terms import PodTerms, terms_of
@@ -56,10 +57,10 @@ class QueueingHints:
     def count(self, pending: PendingTerms, change: int) -> None:
         """Add a pending pod (`change` is 1) or remove it (-1)."""
         first_or_last = max(change, 0)
-        if add_to(self._pending, pending, change) != first_or_last:
+        if add_count(self._pending, pending, change) != first_or_last:
             return
         for awaited in pending.awaited():
-            if add_to(self._awaited, awaited, change) != first_or_last:
+            if add_count(self._awaited, awaited, change) != first_or_last:
                 continue
             if change > 0:
                 self._indexes[awaited.event].add(awaited, awaited.pods.selectors[0])

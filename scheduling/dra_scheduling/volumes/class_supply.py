@@ -8,12 +8,12 @@ local ones, a change is logged for the nodes of its segment instead.
 from bisect import bisect_left, insort
 from collections.abc import Iterable, Iterator
 
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import CSIStorageCapacity
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.volumes.volume_topology import (
-    HOSTNAME,
     Access,
     AccessingNodes,
     Labels,
@@ -65,7 +65,7 @@ class ClassSupply:
     @property
     def has_few_segments(self) -> bool:
         """Whether the segments belong into signatures, because their changes are not logged."""
-        return len(self.segments) <= FEW_SEGMENTS and not self._by_anchor.get(HOSTNAME)
+        return len(self.segments) <= FEW_SEGMENTS and not self._by_anchor.get(HOSTNAME_LABEL)
 
     def segments_at(self, labels: Labels) -> list[Segment]:
         """Return the segments that a node with these labels can access."""

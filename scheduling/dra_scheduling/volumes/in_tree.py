@@ -8,14 +8,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.requirements import BETA_REGION, BETA_ZONE, REGION_LABEL, ZONE_LABEL
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.volume_sources import InTreeSources, Volume
 from dra_scheduling.volumes.volume_topology import (
-    BETA_REGION,
-    BETA_ZONE,
-    REGION,
-    ZONE,
     Access,
     Labels,
     is_accessible,
@@ -87,10 +84,10 @@ def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
     expressions = [one for term in (required.node_selector_terms if required else ()) for one in term.match_expressions]
     keys = {one.key for one in expressions}
     labelled = {one.key: one.values for one in zone_labels(volume)}
-    zone = next((key for known in (keys, labelled) for key in (ZONE, BETA_ZONE) if key in known), None)
+    zone = next((key for known in (keys, labelled) for key in (ZONE_LABEL, BETA_ZONE) if key in known), None)
     if zone is None:
         return access
-    names = {zone: plugin.zone_key} | ({BETA_REGION: REGION} if zone == BETA_ZONE else {})
+    names = {zone: plugin.zone_key} | ({BETA_REGION: REGION_LABEL} if zone == BETA_ZONE else {})
     # A key that is only required to exist, or not to, keeps its name.
     names = {one.key: names[one.key] for one in expressions if one.values and one.key in names}
     added = (one_of(plugin.zone_key, labelled[zone]),) if zone in labelled and zone not in names else ()

@@ -2,7 +2,15 @@
 
 from collections.abc import Iterable, Mapping
 
-from dra_scheduling.basics.requirements import term_matches, terms_text
+from dra_scheduling.basics.requirements import (
+    BETA_REGION,
+    BETA_ZONE,
+    HOSTNAME_LABEL,
+    REGION_LABEL,
+    ZONE_LABEL,
+    term_matches,
+    terms_text,
+)
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.persistent_volumes import PersistentVolume
 from dra_scheduling.model.storage import StorageClass
@@ -12,10 +20,7 @@ Labels = Mapping[str, str]
 Access = tuple[NodeSelectorTerm, ...] | None
 """Terms on labels of which one must hold. None is accessible everywhere, no terms nowhere."""
 
-HOSTNAME = "kubernetes.io/hostname"
-ZONE, REGION = "topology.kubernetes.io/zone", "topology.kubernetes.io/region"
-BETA_ZONE, BETA_REGION = "failure-domain.beta.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/region"
-ZONE_LABELS = (BETA_ZONE, BETA_REGION, ZONE, REGION)
+ZONE_LABELS = (BETA_ZONE, BETA_REGION, ZONE_LABEL, REGION_LABEL)
 ZONE_SEPARATOR = "__"
 
 
@@ -82,7 +87,7 @@ def anchors(access: Access) -> frozenset[tuple[str, str]] | None:
         listed = [one for one in term.match_expressions if one.operator == "In"]
         if not listed:
             return None
-        narrowest = min(listed, key=lambda one: (one.key != HOSTNAME, one.key in ZONE_LABELS))
+        narrowest = min(listed, key=lambda one: (one.key != HOSTNAME_LABEL, one.key in ZONE_LABELS))
         found.update((narrowest.key, value) for value in narrowest.values)
     return frozenset(found)
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, in_short
+from dra_scheduling.basics.requirements import ZONE_LABEL
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
@@ -25,7 +26,6 @@ from dra_scheduling.model.storage import VolumeAttachment
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.topology.pod_terms import terms_of
-from dra_scheduling.volumes.volume_topology import ZONE
 from dra_simulator.check.findings import Remark, Remarks, warning
 from dra_simulator.complete import World
 
@@ -116,7 +116,7 @@ class EmptyCluster:
         """Return the zones of the nodes, each with a node as an example."""
         zones: dict[str, str] = {}
         for node in sorted(nodes):
-            zones.setdefault(self.cluster.nodes[node].node.metadata.labels.get(ZONE, "no zone"), node)
+            zones.setdefault(self.cluster.nodes[node].node.metadata.labels.get(ZONE_LABEL, "no zone"), node)
         return in_short([f"{zone} (node {node})" for zone, node in sorted(zones.items())], SHOWN_PLACES)
 
 

@@ -29,7 +29,7 @@ from dra_scheduling.model.storage import CSINode
 from dra_scheduling.nodeclaims import NodeSlices, shut_by
 from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, READY, REGISTERED
 from dra_scheduling.nodeclaims.launching import chosen
-from dra_scheduling.provisioning.planned_volumes import with_aliases
+from dra_scheduling.provisioning.host_labels import with_aliases
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.identity import uid_of, with_uid
 from dra_simulator.replicas import DAEMON_TOLERATIONS, pinned

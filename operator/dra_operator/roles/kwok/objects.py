@@ -8,16 +8,17 @@ from msgspec.structs import replace
 from dra_kube.api import Json
 from dra_operator.pacing import micro_timestamp, timestamp
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.launching import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
+from dra_scheduling.provisioning.host_labels import with_aliases
 from dra_scheduling.wire import write_value
 from kube_cel.quantity import Quantity
 
 PROVIDER = "kwok://"
-HOSTNAME = "kubernetes.io/hostname"
 LONGEST_LABEL = 63
 LEASE_NAMESPACE = "kube-node-lease"
 LEASE_SECONDS = 60
@@ -68,7 +69,7 @@ def node_of(
 
     An API server takes slices with node-allocatable resources of nodes only that declare to have the feature.
     """
-    labels = {**USUAL_LABELS, **claim.metadata.labels, HOSTNAME: _short(claim.name)}
+    labels = with_aliases({**USUAL_LABELS, **claim.metadata.labels, HOSTNAME_LABEL: _short(claim.name)})
     taints = dict.fromkeys((*claim.spec.taints, *claim.spec.startup_taints, UNREGISTERED_TAINT))
     return {
         "apiVersion": "v1",

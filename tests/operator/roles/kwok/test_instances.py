@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 import pytest
+from msgspec.structs import replace
 
 from dra_operator.roles.kwok.instances import LaunchableTypes
 from dra_operator.roles.kwok.objects import address, node_of
@@ -107,3 +108,12 @@ def test_a_node_declares_the_features_of_its_type_sorted_as_a_server_demands() -
 
 def test_the_address_of_a_name_is_always_the_same() -> None:
     assert address("10", "n") == address("10", "n") != address("10", "m")
+
+
+def test_a_node_has_the_copies_of_its_zone_label_that_plans_expect() -> None:
+    launched = claim()
+    launched = replace(launched, metadata=replace(launched.metadata, labels={"topology.kubernetes.io/zone": "a"}))
+
+    labels = node_of(launched, is_ready=True)["metadata"]["labels"]
+
+    assert labels["topology.gke.io/zone"] == labels["failure-domain.beta.kubernetes.io/zone"] == "a"
