@@ -34,8 +34,10 @@ def template_labels(owner: OwnerReference, template: WorkloadPodTemplate, presen
     return labels | {key: known[key] for key in (POD_TEMPLATE_HASH, REVISION_HASH) if key in known}
 
 
-def identity_labels(kind: str, pod_name: str, ordinal: int) -> dict[str, str]:
-    """Return the labels that tell the pods of a StatefulSet apart; none for other kinds."""
+def identity_labels(kind: str, spec: Mapping[str, object], pod_name: str, ordinal: int) -> dict[str, str]:
+    """Return the labels that tell the pods of a StatefulSet or an Indexed Job apart; none for other kinds."""
+    if kind == "Job" and spec.get("completionMode") == "Indexed":
+        return {"batch.kubernetes.io/job-completion-index": str(ordinal)}
     if kind != "StatefulSet":
         return {}
     return {"statefulset.kubernetes.io/pod-name": pod_name, "apps.kubernetes.io/pod-index": str(ordinal)}

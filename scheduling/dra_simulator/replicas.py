@@ -161,7 +161,7 @@ class PodMaker:
             while ObjectKey(workload.key.namespace, f"{prefix}-{number}") in self._names:
                 number += 1
             name = f"{prefix}-{number}"
-            pod = _labelled(pattern, identity_labels(workload.kind, name, number))
+            pod = _labelled(pattern, identity_labels(workload.kind, _mapping(workload.raw.get("spec")), name, number))
             yield with_stateful_volumes(self._named(pod, name, {**ephemeral, **stateful}), stateful)
 
     def _in_replica_set(self, deployment: Workload, pattern: Pod) -> Pod:

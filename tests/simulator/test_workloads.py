@@ -206,3 +206,9 @@ def test_a_schema_that_mentions_replicas_is_no_workload() -> None:
     )
     assert given.problems == ()
     assert sum(given.ignored.values()) == 1
+
+
+@pytest.mark.parametrize(("mode", "indexes"), [("Indexed", ["0", "1"]), ("NonIndexed", [None, None])])
+def test_pods_of_an_indexed_job_have_their_index(mode: str, indexes: list[str | None]) -> None:
+    pods = world(workload("batch/v1.Job", f"completionMode: {mode}, completions: 2, parallelism: 2, TEMPLATE")).of(Pod)
+    assert [pod.metadata.labels.get("batch.kubernetes.io/job-completion-index") for pod in pods] == indexes

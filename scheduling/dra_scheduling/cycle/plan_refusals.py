@@ -8,6 +8,8 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.plan_batch import PlanRefused
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
 
 
 class KeptRefusal(Value, frozen=True, kw_only=True):
@@ -16,6 +18,11 @@ class KeptRefusal(Value, frozen=True, kw_only=True):
     refused: PlanRefused
     is_current: bool
     since: float
+
+    def holds_for(self, pod: Pod) -> bool:
+        """Whether neither the cluster nor the pod has changed in a way that could give another answer."""
+        asked = self.refused.pod
+        return self.is_current and (asked.spec, asked.metadata.labels) == (pod.spec, pod.metadata.labels)
 
 
 class _Refusal(msgspec.Struct, frozen=True, kw_only=True):
@@ -31,7 +38,7 @@ class PlanRefusals:
 
     def __init__(self, cluster: Cluster, state: Mapping[str, KeptRefusal]) -> None:
         self._cluster = cluster
-        self._supply = self._domains = 0
+        self._supply = self._domains = self._storage = 0
         self._refusals: dict[str, _Refusal] = {}
         for kept in state.values():
             self.keep(kept)
@@ -64,6 +71,7 @@ class PlanRefusals:
         """Outdate the refusals that a change of these kinds could lift."""
         self._supply += bool(change & (ClusterEvent.SUPPLY | ClusterEvent.CLASSES))
         self._domains += ClusterEvent.DOMAINS in change
+        self._storage += bool(change & VOLUME_CHANGES)
 
     def _kept(self, one: _Refusal) -> KeptRefusal:
         is_current = one.revision == self._revision_for(one.refused)
@@ -74,6 +82,7 @@ class PlanRefusals:
         cluster, wake = self._cluster, refused.wake
         return (
             self._supply,
+            self._storage if wake & ClusterEvent.VOLUMES else 0,
             cluster.changes.upheavals if wake & (ClusterEvent.DEVICES | ClusterEvent.SLICES) else 0,
             self._domains + cluster.topology.openings if wake & ClusterEvent.DOMAINS else 0,
         )

@@ -7,6 +7,7 @@ Pods that compete for the static volumes of one StorageClass are tied in the sam
 
 from collections.abc import Iterator, Mapping
 
+from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.ids import ObjectKey
@@ -38,10 +39,9 @@ class PlannedPods:
         for pod in cluster.pending():
             self.observe(pod.key)
 
-    @property
-    def has_terms(self) -> bool:
-        """Whether a planned pod has required terms."""
-        return bool(self._owners)
+    def may_cause(self, wake: ClusterEvent) -> bool:
+        """Whether planned pods may have the domains or volumes that a refusal with these events is about."""
+        return bool(self._pods and wake & (ClusterEvent.DOMAINS | ClusterEvent.VOLUMES))
 
     def observe(self, key: ObjectKey) -> None:
         """Take over a pod, if it has a planned host."""

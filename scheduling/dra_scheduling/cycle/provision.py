@@ -187,7 +187,12 @@ class Provisioner:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid
         known = self._refusals.get(uid)
-        if known and known.is_current and now < known.since + REMEMBERED_SECONDS and not is_tied_to_plan(outcome):
+        if (
+            known
+            and known.holds_for(outcome.pod)
+            and now < known.since + REMEMBERED_SECONDS
+            and not is_tied_to_plan(outcome)
+        ):
             return combine(outcome, known.refused)
         replan = known.since + REPLAN_SECONDS if known is not None else 0.0
         until = max(self._tracker.arriving.get(uid, 0.0), replan)
@@ -358,8 +363,8 @@ class Provisioner:
     def _keep(self, outcome: Unschedulable, refused: PlanRefused, now: float) -> Unschedulable:
         uid = outcome.pod.metadata.uid
         self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now))
-        if is_tied_to_plan(outcome) or (self.planned.has_terms and refused.wake & ClusterEvent.DOMAINS):
-            # No event says that the last planned pod is bound.
+        if is_tied_to_plan(outcome) or self.planned.may_cause(refused.wake):
+            # No event says that a planned pod is deleted, or that the last one is bound.
             self._batch.postpone(uid, now + TIED_SECONDS, outcome)
         if any(one.reason == OUT_OF_BUDGET for one in refused.reasons):
             # Nothing is proved, and nothing has to change for another answer.

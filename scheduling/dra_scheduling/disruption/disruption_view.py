@@ -85,6 +85,7 @@ class DisruptionView:
             # The planner has to find pods that a replacement in flight names, or that are just being bound.
             if pod.spec.node_name and pod.metadata.uid not in now.going:
                 statement.evict(pod, EvictedAs.GONE)
+            self.cluster.volumes.recreate_ephemeral(pod)
         candidates = tuple(self.cluster.nodes[name].node for name in sorted(nodes))
         for node in candidates:
             statement.close(node.name)

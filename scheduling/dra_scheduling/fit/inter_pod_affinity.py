@@ -78,7 +78,7 @@ class AffinityDomains(Domains):
         detail = (
             "no such pod is on a node with that label: start one, or check the selector and its namespaces"
             if where is None
-            else f"pod {counts.pods[where][0]} is in {where}: make room there"
+            else f"pod {counts.pods[where][0]} is in {where}: see why this pod does not fit there"
         )
         return _not_near(f"needs the same {self.key} as {self._peers}", detail)
 

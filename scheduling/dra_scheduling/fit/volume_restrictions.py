@@ -9,6 +9,7 @@ from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.volumes.in_tree import InlineDisk, inline_disks
 from dra_scheduling.volumes.node_volumes import NodeVolumes
+from dra_scheduling.volumes.pod_volumes import volume_refusal
 from dra_scheduling.volumes.volume_book import VolumeBook
 
 IN_USE = (
@@ -62,6 +63,6 @@ def restrictions(book: VolumeBook, pod: Pod) -> WantedDisks | Refusal | None:
             other = min((use.pod.key for use in book.uses_of(entry.key) if use.pod.key != pod.key), default=None)
             if other is not None:
                 message = f"{IN_USE}: pod {other} uses {entry.key.name}"
-                return Refusal(reason="VolumeClaimInUse", message=message, wake=ClusterEvent.ROOM | ClusterEvent.CLAIMS)
+                return volume_refusal("VolumeClaimInUse", message, ClusterEvent.ROOM)
     disks = [disk for volume in pod.spec.volumes for disk in inline_disks(volume)]
     return WantedDisks(disks, book.on_nodes) if disks else None

@@ -2,6 +2,8 @@
 
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import LabelSelector, NodeSelector
@@ -76,6 +78,12 @@ class PersistentVolumeClaim(Value, frozen=True):
     def size(self) -> int:
         """The requested bytes."""
         return _bytes(self.spec.resources.requests)
+
+    def recreated(self) -> "PersistentVolumeClaim":
+        """Return a new, unbound claim with the same name, owner and request."""
+        metadata = replace(self.metadata, uid=f"{self.metadata.uid} recreated", annotations={})
+        spec = replace(self.spec, volume_name="", storage_class_name=self.storage_class)
+        return PersistentVolumeClaim(metadata, spec)
 
     def is_owned_by(self, pod: Pod) -> bool:
         """Return whether the pod controls the claim, as it must for a generic ephemeral volume."""

@@ -32,7 +32,8 @@ def evaluate_host(
         return _in_some_domain(host, asked, variant, context)
     choices = unsuited(host, asked, variant, context) or volume_variants(host, asked, variant, context)
     if isinstance(choices, Refusal):
-        return choices
+        # Where no instance type meets the pod's own requirements, no volume is accessible either.
+        return _requirements_refusal(InstanceTypesHost(host, asked, context), variant) or choices
     refusals = []
     for choice in choices:
         found = _in_some_domain(host, asked, choice, context)
@@ -73,9 +74,11 @@ def _in_some_domain(
 def _evaluate(node: PlannedNode, asked: PendingPod, variant: Variant, context: PlanContext) -> HostPlacement | Refusal:
     context.effort.asked += 1
     host = InstanceTypesHost(node, asked, context)
-    for refusal in host.label_refusals(variant) or host.type_refusals(variant):
-        return refusal
-    return _cheapest_placement(host, asked, node.spec.table)
+    return _requirements_refusal(host, variant) or _cheapest_placement(host, asked, node.spec.table)
+
+
+def _requirements_refusal(host: InstanceTypesHost, variant: Variant) -> Refusal | None:
+    return next(iter(host.label_refusals(variant) or host.type_refusals(variant)), None)
 
 
 def _cheapest_placement(host: InstanceTypesHost, asked: PendingPod, table: MachineTable) -> HostPlacement | Refusal:

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 import msgspec
 
 from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.cluster import Cluster
@@ -43,7 +44,7 @@ class Hosts:
         self._owed: dict[str, list[PendingPod]] = {}
         self._owing: dict[ObjectKey, str] = {}
         self._claims: dict[str, list[ObjectKey]] = {}
-        published = Published(cluster.pools, situation.ready)
+        published = Published(cluster.pools, situation.ready, _common_features(cluster))
         allocator = TemplateAllocator(
             published, cluster.ledger, cluster.inventory.bindings(), situation.replanning, cluster.journal
         )
@@ -155,6 +156,7 @@ class Hosts:
             pod = self._cluster.pod(nominee.key)
             if pod is None or pod.metadata.uid != nominee.uid or not self._is_to_come(pod, is_replacing=is_replacing):
                 continue
+            self._cluster.volumes.recreate_ephemeral(pod)
             asked = ask(self._cluster, pod, self._situation.replanning)
             if isinstance(asked, Refusal):
                 continue
@@ -196,6 +198,14 @@ class Hosts:
             if isinstance(found, HostPlacement):
                 return found
         return None
+
+
+def _common_features(cluster: Cluster) -> frozenset[str]:
+    """Return the features that every new node declares, if they can matter to devices."""
+    inventory = cluster.inventory
+    templates = inventory.templates() if cluster.features.has(OPTIONAL_NODE_OPERATIONS) else ()
+    declared = [frozenset(one.declared_features) for pool in templates for one in inventory.table(pool).machines]
+    return frozenset.intersection(*declared) if declared else frozenset()
 
 
 def _emptying(cluster: Cluster, situation: PendingChanges) -> Iterator[PlannedNode]:

@@ -47,6 +47,7 @@ from dra_scheduling.provisioning.provisioning_result import (
     unusable_pools,
 )
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
+from dra_scheduling.volumes.pod_volumes import with_claim_names
 
 NO_NODE_POOL = Refusal(
     reason="NoNodePool", message="there is no NodePool that could make one", wake=ClusterEvent.SUPPLY
@@ -271,7 +272,10 @@ class Planner:
             found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, variant, tried)
             if found is not None:
                 return found
-        told = (*unusable_pools(self._cluster, asked), *tried.merge())
+        told = (
+            *unusable_pools(self._cluster, asked),
+            *with_claim_names(self._cluster.volumes, asked.pod, tried.merge()),
+        )
         return told or pools_without_nodes(self._cluster) or (NO_NODE_POOL,)
 
     def _on_known_host(self, asked: PendingPod, first: int, tried: TriedHosts) -> Nomination | None:

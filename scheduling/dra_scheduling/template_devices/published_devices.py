@@ -1,9 +1,10 @@
 """Published devices as candidates reach them: nodes by name and labels, NodeClaims by what they require."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator
 
 import msgspec
 
+from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.generations import Pool
@@ -30,15 +31,19 @@ class Published:
     A slice that belongs to a node (its owner reference says so) counts only if the node is one of `initialized`; None
     stands for all nodes. What a slice says about its nodes tells who reaches it, not to whom it belongs; but where a
     driver left the owner out, the node's own slices do not count beside the templates that stand for them.
+    `declared` are the features that all future nodes declare.
     """
 
-    __slots__ = ("_index", "_initialized", "_on_node", "_pools")
+    __slots__ = ("_declared", "_index", "_initialized", "_on_node", "_pools")
 
-    def __init__(self, index: PoolIndex, initialized: frozenset[str] | None = None) -> None:
+    def __init__(
+        self, index: PoolIndex, initialized: frozenset[str] | None = None, declared: Container[str] = ()
+    ) -> None:
+        self._declared = declared
         self._index = index
         self._initialized = initialized
         self._on_node: dict[tuple[PoolOnNode, str], PoolOnNode] = {}
-        self._pools: dict[tuple[PoolKey, tuple[tuple[str, int], ...]], PoolOnNode] = {}
+        self._pools: dict[tuple[PoolKey, bool, tuple[tuple[str, int], ...]], PoolOnNode] = {}
 
     def find(self, key: PoolKey) -> Pool | None:
         """Return a pool, whoever reaches it."""
@@ -56,7 +61,7 @@ class Published:
         found = []
         for view in self._index.on_node(node):
             stand_in = node.name if view.key.driver in promised else ""
-            counting = self._counting(view, stand_in)
+            counting = self._counting(view, stand_in, node.declared_features)
             if counting.everything or counting.pool.problem is not None:
                 found.append(counting)
         return tuple(found)
@@ -88,16 +93,21 @@ class Published:
             _, slices = by_pool.setdefault(device_group.pool.key, (device_group.pool, {}))
             _, mask = slices.get(device_group.indexed_slice.name, (device_group.indexed_slice, 0))
             slices[device_group.indexed_slice.name] = (device_group.indexed_slice, mask | device_group.devices)
-        return tuple(self._lay_pool(*by_pool[key]) for key in sorted(by_pool))
+        return tuple(self._lay_pool(*by_pool[key], self._declared) for key in sorted(by_pool))
 
-    def _lay_pool(self, pool: Pool, slices: dict[str, tuple[IndexedSlice, int]]) -> PoolOnNode:
+    def _lay_pool(
+        self, pool: Pool, slices: dict[str, tuple[IndexedSlice, int]], declared: Container[str]
+    ) -> PoolOnNode:
+        can_skip = OPTIONAL_NODE_OPERATIONS in declared
         visible = [slices[name] for name in sorted(slices) if slices[name][1]]
-        content = (pool.key, tuple((indexed_slice.name, mask) for indexed_slice, mask in visible))
+        content = (pool.key, can_skip, tuple((indexed_slice.name, mask) for indexed_slice, mask in visible))
         found = self._pools.get(content)
         if found is None:
             slice_views, offset = [], 0
             for indexed_slice, mask in visible:
-                slice_views.append(SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset))
+                slice_views.append(
+                    SliceOnNode(indexed_slice=indexed_slice, visible=mask, offset=offset, can_skip_operations=can_skip)
+                )
                 offset += len(indexed_slice.devices)
             found = self._pools[content] = PoolOnNode(
                 pool.key, SeenTemplatePool(pool), tuple(slice_views), pool.features
@@ -108,7 +118,7 @@ class Published:
         """Whether the slice counts where templates stand for what a node of that name publishes."""
         return self.counts(indexed_slice) and not (stand_in and indexed_slice.content.spec.node_name == stand_in)
 
-    def _counting(self, view: PoolOnNode, stand_in: str) -> PoolOnNode:
+    def _counting(self, view: PoolOnNode, stand_in: str, declared: Container[str]) -> PoolOnNode:
         found = self._on_node.get((view, stand_in))
         if found is None:
             pool = self._index.find(view.key)
@@ -119,7 +129,7 @@ class Published:
                 for slice_view in view.slice_views
                 if self._counts_beside(slice_view.indexed_slice, stand_in)
             }
-            found = self._on_node[view, stand_in] = self._lay_pool(pool, slices)
+            found = self._on_node[view, stand_in] = self._lay_pool(pool, slices, declared)
         return found
 
     def _device_groups_of(self, pool: Pool) -> Iterator[ReachableDevices]:

@@ -4,7 +4,7 @@ Pods of a StatefulSet each have their own claims and volumes, but those in one z
 class. Messages therefore name the pod's volume; `with_claim_names` adds the claim for one pod.
 """
 
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -31,6 +31,7 @@ from dra_scheduling.volumes.volume_topology import (
     volume_access,
 )
 
+Reason = TypeVar("Reason", FoldedReason, Refusal)
 NO_CLASS = StorageClass(ObjectMeta())
 VOLUME_CHANGES = ClusterEvent.VOLUMES | ClusterEvent.CLAIMS
 
@@ -133,13 +134,19 @@ def volume_title(volume: str) -> str:
     return f'volume "{volume}"'
 
 
-def with_claim_names(book: VolumeBook, pod: Pod, reasons: tuple[FoldedReason, ...]) -> tuple[FoldedReason, ...]:
+def with_claim_names(book: VolumeBook, pod: Pod, reasons: tuple[Reason, ...]) -> tuple[Reason, ...]:
     """Return the reasons of the pod's class with its own claim and PersistentVolume behind each volume title."""
+    if not pod.has_storage:
+        return reasons
+    return tuple(replace(one, message=_naming_claims(book, pod, one.message)) for one in reasons)
+
+
+def _naming_claims(book: VolumeBook, pod: Pod, message: str) -> str:
     for entry in volume_claims(pod):
         title, held = volume_title(entry.volume), book.hold_of(entry.key).volumes
         names = ", ".join((f"PVC {entry.key.name}", *(f"PV {name}" for name in held)))
-        reasons = tuple(replace(one, message=one.message.replace(title, f"{title} ({names})")) for one in reasons)
-    return reasons
+        message = message.replace(title, f"{title} ({names})")
+    return message
 
 
 def _claim_refusal(book: VolumeBook, pod: Pod, entry: PodVolumeClaim) -> Refusal | None:

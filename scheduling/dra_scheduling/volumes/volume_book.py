@@ -5,6 +5,7 @@ That makes it independent of the order of events, and undoing a use restores it.
 """
 
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from typing import Any, NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
@@ -13,6 +14,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import AVAILABLE, PersistentVolume, PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import (
+    WAIT_FOR_FIRST_CONSUMER,
     CSIDriver,
     CSIDriverSpec,
     CSINode,
@@ -154,6 +156,20 @@ class VolumeBook:
         if self._changes.journal.is_open:
             self._detach_by_trial(before, use)
         return self._take_wake()
+
+    def recreate_ephemeral(self, pod: Pod) -> None:
+        """Give a bound pod the unbound ephemeral claims of its replacement, until the open statement ends.
+
+        A claim of an Immediate class stays as it is: nobody knows where its next volume would be.
+        """
+        for entry in volume_claims(pod) if pod.spec.node_name else ():
+            claim = self.claims.get(entry.key)
+            if not entry.is_ephemeral or claim is None or not claim.is_bound:
+                continue
+            storage_class = self.classes.get(claim.storage_class)
+            if storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER:
+                self._changes.journal.note(partial(self.set_object, PersistentVolumeClaim, entry.key, claim))
+                self.set_object(PersistentVolumeClaim, entry.key, claim.recreated())
 
     def _detach_by_trial(self, before: VolumeUse | None, now: VolumeUse | None) -> None:
         """Let VolumeAttachments leave and return with a bound pod; otherwise no eviction would free an attachment."""

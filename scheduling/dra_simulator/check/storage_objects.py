@@ -3,9 +3,12 @@
 from collections import defaultdict
 
 from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.storage import WAIT_FOR_FIRST_CONSUMER, CSIStorageCapacity, StorageClass
+from dra_scheduling.state.node_state import DAEMON_SET
+from dra_scheduling.volumes.in_tree import DRIVER_ZONE_KEYS, PLUGINS
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.volumes.volume_topology import is_accessible, selector_access
 from dra_scheduling.wire import KubernetesObject
@@ -19,11 +22,14 @@ CLASS_NAME = "$.spec.storageClassName"
 class StorageChecks:
     """Holds each storage object of an input against the others, which `book` has."""
 
-    __slots__ = ("_book", "_files", "_namespaces", "_static_classes")
+    __slots__ = ("_book", "_files", "_limited_drivers", "_namespaces", "_static_classes", "_types")
 
     def __init__(self, world: World, book: VolumeBook) -> None:
         self._book = book
         self._files = world.files
+        self._types = world.of(InstanceType)
+        published = (pair for node in book.on_nodes.drivers.values() for pair in node.limits.items())
+        self._limited_drivers = {*DRIVER_ZONE_KEYS, *(driver for driver, limit in published if limit is not None)}
         self._static_classes = {one.storage_class for one in book.volumes.values()}
         self._namespaces: defaultdict[str, list[str]] = defaultdict(list)
         for key in book.claims:
@@ -38,15 +44,17 @@ class StorageChecks:
                 yield from self._of_volume(value)
             case CSIStorageCapacity():
                 yield from self._of_capacity(value)
-            case StorageClass() if not value.volume_binding_mode:
-                effect = "its volumes get a zone before their pod is scheduled"
-                message = f"is not set, which means Immediate: {effect}; set {WAIT_FOR_FIRST_CONSUMER}"
-                yield warning("$.volumeBindingMode", message)
+            case StorageClass():
+                yield from self._of_class(value)
+            case _:
+                pass
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield the claims that the pod lacks, and what is wrong with those that are created from its templates."""
         if pod.is_finished or pod.metadata.is_deleting:
             return
+        # The simulator itself names the node of another scheduler's DaemonSet pod.
+        is_daemon = pod.metadata.controller is not None and pod.metadata.controller.kind == DAEMON_SET
         paths = {volume.name: f"$.spec.volumes[{number}]" for number, volume in enumerate(pod.spec.volumes)}
         for use in volume_claims(pod):
             claim, path = self._book.claims.get(use.key), paths[use.volume]
@@ -57,9 +65,29 @@ class StorageChecks:
                 hint = f"; a pod cannot use the one in namespace {others}" if others else ""
                 message = f"expected a PersistentVolumeClaim of the input, got {use.key}{hint}"
                 yield warning(f"{path}.persistentVolumeClaim.claimName", message)
+            elif pod.spec.node_name and not is_daemon and self._needs_scheduler(claim):
+                message = f"bypasses the scheduler, so claim {use.key.name} never gets a volume; use a nodeSelector"
+                yield warning("$.spec.nodeName", message)
             elif subject_of(claim) not in self._files:
                 for one in self._of_claim(claim):
                     yield Remark(one.severity, path, f"claim {use.key.name} from its template: {one.message}")
+
+    def _needs_scheduler(self, claim: PersistentVolumeClaim) -> bool:
+        storage_class = self._book.classes.get(claim.storage_class)
+        is_delayed = storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER
+        return is_delayed and not claim.spec.volume_name and not claim.selected_node
+
+    def _of_class(self, storage_class: StorageClass) -> Remarks:
+        if not storage_class.volume_binding_mode:
+            effect = "its volumes get a zone before their pod is scheduled"
+            message = f"is not set, which means Immediate: {effect}; set {WAIT_FOR_FIRST_CONSUMER}"
+            yield warning("$.volumeBindingMode", message)
+        plugin = PLUGINS.get(storage_class.provisioner)
+        driver = storage_class.provisioner if plugin is None else plugin.driver
+        unlimited = sorted(one.name for one in self._types if driver not in one.spec.volume_attach_limits)
+        if unlimited and driver in self._limited_drivers:
+            remedy = f"set volumeAttachLimits in InstanceType {in_short(unlimited, SHOWN_NAMES)}"
+            yield warning("$.provisioner", f"new nodes are planned without an attach limit for {driver}; {remedy}")
 
     def _of_claim(self, claim: PersistentVolumeClaim) -> Remarks:
         name, classes = claim.storage_class, self._book.classes

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator
 
-from dra_scheduling.basics.requirements import HOSTNAME_LABEL, WELL_KNOWN_LABELS, merged
+from dra_scheduling.basics.requirements import FORMER_NAMES, HOSTNAME_LABEL, WELL_KNOWN_LABELS, merged
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.pod_topology import DO_NOT_SCHEDULE
 from dra_scheduling.model.pods import Node, Pod
@@ -16,10 +16,13 @@ from dra_simulator.complete import World
 class TopologyChecks:
     """Holds the terms of pods against the node labels and the DaemonSets of an input."""
 
-    __slots__ = ("_daemons", "_keys", "_namespaces")
+    __slots__ = ("_daemons", "_empty_on", "_keys", "_namespaces")
 
     def __init__(self, world: World, supply: Supply, namespaces: NamespaceLabels) -> None:
         self._keys = {key for node in world.of(Node) for key in node.metadata.labels} | set(_planned_keys(supply))
+        self._empty_on = {
+            key: node.name for node in world.of(Node) for key, value in node.metadata.labels.items() if not value
+        }
         self._daemons = [(one.metadata.name, one.pod) for one in world.of(DaemonSet)]
         self._namespaces = namespaces
 
@@ -36,6 +39,8 @@ class TopologyChecks:
                 yield warning(f"{path}.labelSelector", f"is {{}}, which selects {term.selector}")
         for path, constraint in _spread_terms(pod):
             yield from _unknown_key(constraint.key, self._keys, path)
+            if node := self._empty_on.get(constraint.key):
+                yield warning(f"{path}.topologyKey", f"is empty on node {node}, which makes a domain of its own")
             yield from tuple(_selects_nothing(constraint.selector, path)) or _does_not_spread(pod, constraint, path)
 
     def _of_anti_affinity(self, pod: Pod, term: AffinityTerm, path: str) -> Remarks:
@@ -56,7 +61,7 @@ class TopologyChecks:
 def _planned_keys(supply: Supply) -> Iterator[str]:
     """Yield the label keys that new nodes may have."""
     for types in supply.tables():
-        yield from (HOSTNAME_LABEL, *WELL_KNOWN_LABELS, *types.requirements.by_key)
+        yield from (HOSTNAME_LABEL, *WELL_KNOWN_LABELS, *FORMER_NAMES, *types.requirements.by_key)
         yield from (one.key for machine in types.table.machines for one in machine.requirements)
 
 

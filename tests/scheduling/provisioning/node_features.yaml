@@ -20,3 +20,22 @@
   types: {t: {}}
   pods: {p: {ports: [{hostPort: 80, hostIP: "::"}]}, q: {ports: [{hostPort: 80, hostIP: 10.0.0.1}]}}
   makes: [{pods: [p]}, {pods: [q]}]
+- name: a node is planned for a network device that skips node operations
+  features: &skipping {DRAOptionalNodeOperations: true}
+  types: {new: {spec: &declares {declaredFeatures: [DRAOptionalNodeOperations]}}}
+  slices: &network [{node: all, skips: ["*"], devices: [d]}]
+  pods: {p: {wants: [r]}}
+  makes: [{pods: [p]}]
+- name: no node is planned for such a device if it would lack the feature
+  features: *skipping
+  types: {old: {}}
+  slices: *network
+  pods: {p: {wants: [r]}}
+  refuses: {p: DRAOptionalNodeOperations}
+- name: an existing node keeps its devices that skip node operations in a plan
+  features: *skipping
+  types: {old: {}}
+  nodes: {n1: {cpu: 1, status: *declares}}
+  slices: [{node: n1, skips: ["*"], devices: [d]}]
+  pods: {old: {runs: n1, deleting: true}, p: {wants: [r]}}
+  joins: {n1: [p]}

@@ -144,3 +144,31 @@
     d: {metadata: {deletionTimestamp: "2030-01-01T00:00:00Z"}}
   pods: {<<: *three, s: {volumes: [d]}}
   refuses: {p: [unbound immediate], q: [provisions only for rack In r1], r: [non-existent], s: [is being deleted]}
+
+- name: a refusal names the pod's own claim and volume
+  types: *types
+  pvs: {a: {claim: a, at: {zone: z9}}, b: {claim: b, at: {zone: z9}}}
+  pvcs: *bound
+  pods: {p: *of-a, q: {cpu: 5, volumes: [{name: data, persistentVolumeClaim: {claimName: b}}]}}
+  refuses: {p: ["(PVC a, PV a)"], q: ["(PVC b, PV b)"]}
+
+- name: a volume is not blamed for a zone that no type offers
+  types: *types
+  storageClasses: {std: {at: {zone: z9}}}
+  pvcs: *unbound
+  pods: {p: {volumes: [a], needs: {zone: [z9]}}}
+  refuses: {p: [none of its instance types is available]}
+
+- name: a pod that moves to a replacement takes capacity there for its new ephemeral volume
+  types: *types
+  storageClasses: *dynamic
+  csiDrivers: {csi: {capacity: true}}
+  capacities: {z2: {size: 1Gi, at: {zone: z2}}}
+  nodes: {n1: {labels: {zone: z1}}}
+  nodeclaims:
+    old: {node: n1, deleting: true}
+    new: {needs: {zone: [z2]}, pods: [p], metadata: {annotations: {dra-scheduler.dev/replaces: old}}}
+  pvs: {v: {claim: p-tmp, at: {zone: z1}, spec: {claimRef: {uid: uid-p-tmp}}}}
+  pvcs: {p-tmp: {pv: v, of: p}, a: {}}
+  pods: {p: {runs: n1, volumes: [{scratch: tmp}]}, q: {volumes: [a]}}
+  refuses: {q: [did not have enough free storage]}

@@ -60,7 +60,7 @@ def test_an_unusable_term_stops_only_its_own_pod(cluster: ShorthandCluster, word
 @pytest.mark.parametrize(
     ("runs", "terms", "advice"),
     [
-        ("b", {"affinity": [TERM]}, "pod default/peer is in r2: make room there"),
+        ("b", {"affinity": [TERM]}, "pod default/peer is in r2: see why this pod does not fit there"),
         ("a", {"affinity": [TERM | {"namespaces": ["lab"]}]}, "in namespace lab (no such pod is on a node"),
         ("a", {"anti": [TERM]}, "a rack free of pods with app=web in namespace default (pod default/peer is in r1)"),
         ("a", {"affinity": [TERM], "anti": [TERM]}, "spec.affinity.podAffinity requires what this term forbids"),

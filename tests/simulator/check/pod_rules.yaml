@@ -127,3 +127,22 @@ a new node can have devices in the zone of the volume:
 an ephemeral volume without a template:
   pods: {web: {volumes: [{name: tmp, ephemeral: {}}]}}
   finds: ["warning * $.spec.volumes[0].ephemeral: expected a volumeClaimTemplate, or the claim default/web-tmp"]
+a pod with a nodeName never gets a delayed volume:
+  storageClasses: {std: {}}
+  pvcs: {data: {}, selected: {node: a1}}
+  pods: {web: {runs: a1, volumes: [data, selected]}}
+  finds: ["warning * $.spec.nodeName: bypasses the scheduler, so claim data never*"]
+an instance type lacks the attach limit of a driver that has one:
+  pools: {default: {}}
+  types: {known: {spec: {volumeAttachLimits: {csi: 9}}}, silent: {}}
+  csiNodes: {a1: {limits: {csi: 9}}}
+  storageClasses: {std: {}, nfs: {driver: nfs}, ebs: {driver: kubernetes.io/aws-ebs}}
+  finds: ["warning StorageClass ebs *ebs.csi.aws.com*known, silent", "warning StorageClass std *limit for csi*InstanceType silent"]
+an empty label is a domain:
+  nodes: {a1: {labels: {zone: a}}, odd: {labels: {zone: ""}}}
+  pods: {web: {labels: {app: web}, spread: [{by: zone, of: {app: web}}]}}
+  finds: ["warning *topologyKey: is empty on node odd*"]
+new nodes have the former names of labels:
+  pools: {default: {}}
+  types: {t: {}}
+  pods: {web: {labels: {app: web}, spread: [{by: failure-domain.beta.kubernetes.io/zone, of: {app: web}}]}}
