@@ -80,9 +80,6 @@ quick:
 
 # Skipped unless named on the command line. docs/pod-rules.md has the same list.
 decided-otherwise:
-  - reason: Preemption is not offered yet.
-    tests:
-      - TestPodTopologySpreadFilter/high_priority_pod_can_preempt_others
   - reason: Gangs and claims of PodGroups are not offered yet.
     tests:
       - TestDRA/all/PodGroup
