@@ -19,7 +19,9 @@ def result_of(simulation: Simulation) -> dict[str, object]:
     return {
         "apiVersion": API_VERSION,
         "kind": KIND,
-        "bindRequests": [write(bind_request(assignment)) for assignment in simulation.assignments],
+        "bindRequests": [
+            write(bind_request(assignment, gpu=simulation.cluster.charges.gpu)) for assignment in simulation.assignments
+        ],
         "nodeClaims": [write(claim) for claim in simulation.node_claims],
         "nominations": list(map(_nomination, simulation.nominations)),
         "evictions": [eviction_record(one, simulation.start) for one in simulation.evictions],

@@ -16,6 +16,7 @@ from dra_scheduling.charges.demand import ChargeRange, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
 from dra_scheduling.charges.entries import PodEntry, labelled_queue
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -82,7 +83,7 @@ class QueueLimits:
         entry = None if book is None else book.pods.get(pod.key)
         if book is None or entry is None or entry.own.payer.queue == OTHER_SCHEDULERS:
             return None
-        if (Pod, pod.key) in self._planned:
+        if (Pod, pod.key) in self._planned or is_system_pod(pod):
             return None
         refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
         return refusal or self._against_ceilings(book, entry)

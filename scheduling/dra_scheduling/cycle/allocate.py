@@ -7,6 +7,7 @@ import msgspec
 from dra_scheduling.allocation.allocator import DEFAULT_BUDGET
 from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting
 from dra_scheduling.cycle.allocate_gang import allocate_gang
@@ -21,6 +22,7 @@ from dra_scheduling.model.bindrequests import (
 )
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import (
     Assignment,
     CycleResult,
@@ -72,7 +74,12 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     return CycleResult(outcomes=tuple(outcomes.values()), search_steps=steps)
 
 
-def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LIMIT, gang_id: str = "") -> BindRequest:
+def bind_request(
+    assignment: Assignment,
+    backoff_limit: int = DEFAULT_BACKOFF_LIMIT,
+    gang_id: str = "",
+    gpu: DeviceResource = DEFAULT_GPU,
+) -> BindRequest:
     """Return the BindRequest that writes a decision down; it carries the pod's name, uid and ownership.
 
     Where a binder runs, each decision about a gang needs a `gang_id` of its own.
@@ -93,7 +100,7 @@ def bind_request(assignment: Assignment, backoff_limit: int = DEFAULT_BACKOFF_LI
             pod_uid=pod.metadata.uid,
             selected_node=assignment.node,
             received_resource_type=REGULAR,
-            received_gpu=received_gpu(pod),
+            received_gpu=received_gpu(pod, gpu),
             resource_claim_allocations=assignment.claims,
             extended_resource_claim_allocation=assignment.extended,
             node_allocatable_resource_claim_statuses=assignment.of_node,

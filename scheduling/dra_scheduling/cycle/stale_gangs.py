@@ -104,8 +104,9 @@ class StaleGangs:
         self._since[key] = {part: before.get(part, changed) for part in parts}
         ends = {part: since + grace for part, since in self._since[key].items()}
         self._due[key] = min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values())
-        # A part that members being bound are about to complete is spared.
-        for part in sorted(parts.keys() & stale_parts(jobs, job, placed).keys()):
+        # A part is spared if members that are being bound, or for which others are being evicted, will complete it.
+        promised = [pod for pod in jobs.members(job) if self._cluster.placements.promise_of(pod.metadata.uid)]
+        for part in sorted(parts.keys() & stale_parts(jobs, job, [*placed, *promised]).keys()):
             if ends[part] <= self.now:
                 message = f"{stale_message(jobs, job, part, parts[part])}, and its grace period of {grace:g}s is over"
                 yield StaleGang(key, tuple(parts[part]), message)

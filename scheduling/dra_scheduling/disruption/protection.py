@@ -26,7 +26,7 @@ def pod_protection(
     Only `moved` pods are evicted.
     """
     for pod in pods:
-        if _asks_to_stay(pod, now):
+        if asks_to_stay(pod, now):
             return f"pod {pod.key} has the annotation {DO_NOT_DISRUPT}"
     for pod in moved:
         found = [one for one in budgets.values() if is_covered(pod, one)]
@@ -51,8 +51,8 @@ def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
     return ""
 
 
-def _asks_to_stay(pod: Pod, now: float) -> bool:
-    """A duration counts from the pod's creation."""
+def asks_to_stay(pod: Pod, now: float) -> bool:
+    """Whether the pod is not to be disrupted. A duration counts from the pod's creation."""
     written = pod.metadata.annotations.get(DO_NOT_DISRUPT)
     if written is None or written == "true":
         return written is not None

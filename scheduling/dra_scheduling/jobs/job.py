@@ -91,7 +91,7 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """If not None, the index fills in `priority`: from this class, or if there is none, the highest of the members."""
     preemptibility: str = ""
     preemption_policy: str = ""
-    """That of the group or its PriorityClass. If empty, the policy of the pods applies."""
+    """That of the group, or of the PriorityClass or pod that its priority comes from."""
     root: MemberGroup = ONE_POD
     segments: Segments | None = None
     disruption: DisruptionMode = DisruptionMode.MINIMUM

@@ -13,6 +13,7 @@ from dra_scheduling.jobs.kai_groups import job_of_group
 from dra_scheduling.jobs.kubernetes_jobs import job_of_kubernetes_group
 from dra_scheduling.jobs.membership import Grouping, GroupSource, Membership, lone_job, membership_of, missing_group
 from dra_scheduling.jobs.owner_index import OwnerIndex
+from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -268,9 +269,12 @@ class JobIndex:
         if job.priority_class is None:
             return job
         named = self.priority_classes.get(job.priority_class)
-        if named is None:
-            return replace(job, priority=implied.priority)
-        return replace(job, priority=named.value, preemption_policy=job.preemption_policy or named.preemption_policy)
+        # A ResourceQuota can keep a system class from pods, but not from groups.
+        if named is None or named.value >= SYSTEM_PRIORITY:
+            priority, policy = implied.priority, implied.preemption_policy
+        else:
+            priority, policy = named.value, named.preemption_policy
+        return replace(job, priority=priority, preemption_policy=job.preemption_policy or policy)
 
     def _touch(self, key: JobKey) -> None:
         for watcher in self.group_watchers:

@@ -3,6 +3,7 @@
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.kai_groups import invalid_group
 from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesPodGroupSpec
 from dra_scheduling.model.podgroups import TopologyConstraint
 
@@ -22,7 +23,7 @@ def job_of_kubernetes_group(group: KubernetesPodGroup) -> Job:
         created=meta.creation_timestamp,
         queue=terms.queue_name,
         priority=spec.priority or 0,
-        priority_class=spec.priority_class_name if spec.priority is None else None,
+        priority_class=spec.priority_class_name if spec.priority is None or spec.priority >= SYSTEM_PRIORITY else None,
         preemptibility=terms.preemptibility,
         preemption_policy=spec.preemption_policy,
         root=MemberGroup(

@@ -140,7 +140,7 @@ def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -
         queue=terms.queue_name or DEFAULT_QUEUE,
         priority=pod.spec.priority if named is None else named.value,
         preemptibility=terms.preemptibility,
-        preemption_policy="" if named is None else named.preemption_policy,
+        preemption_policy=pod.spec.preemption_policy if named is None else named.preemption_policy,
         preemption_delay=terms.delay_seconds,
     )
 

@@ -12,13 +12,12 @@ from dra_scheduling.victims.bounds import is_spare
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
-from dra_scheduling.victims.rights import Consolidate, Preempt, Rights
+from dra_scheduling.victims.rights import Consolidate, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import NoVictims, Victims, VictimSearch
 
-NEVER = "Never"
 SPARING_STEPS = 2_000
 """What the second search of a reclaim may spend, on top of three times the first."""
 MEMBER_STEPS = 2_000
@@ -94,6 +93,9 @@ def _is_no_worse(sparing: Victims, first: Victims) -> bool:
 
 
 def _rights(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings) -> Iterator[Rights]:
+    if preemptor.is_system:
+        yield SystemPreempt(occupants, preemptor)
+        return
     if occupants.cluster.queues:
         may_move = settings.consolidation and preemptor.job.is_preemptible and not preemptor.is_over_limit
         if may_move and is_spare(occupants, preemptor.demands[0]):
@@ -110,7 +112,7 @@ def _rights(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettin
 
 def _ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     job = preemptor.job
-    if all((job.preemption_policy or pod.spec.preemption_policy) == NEVER for pod in preemptor.pods):
+    if preemptor.never_preempts:
         return SearchResult(message="preemption: not eligible due to preemptionPolicy=Never")
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))

@@ -11,10 +11,13 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.jobs.job import LONE_POD, JobKey
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
+from dra_scheduling.state.node_state import DAEMON_SET, charge_of
 
 DEVICES = "devices"
 """Stands beside the names of resources for the number of DRA devices."""
@@ -41,6 +44,7 @@ class Standing(NamedTuple):
     priority: int
     is_preemptible: bool
     is_preemptibility_set: bool
+    is_infrastructure: bool
 
 
 class Occupant:
@@ -51,7 +55,12 @@ class Occupant:
         self.pod, self.node = pod, node
         self.job = job = cluster.jobs.job_of(pod)
         self.standing = Standing(
-            _tenure(cluster, pod), job.queue, job.priority, job.is_preemptible, bool(job.preemptibility)
+            _tenure(cluster, pod),
+            job.queue,
+            job.priority,
+            job.is_preemptible,
+            bool(job.preemptibility),
+            _is_infrastructure(pod),
         )
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
@@ -188,12 +197,20 @@ class Occupants:
             self.shared_pools[node] = shared
 
 
+def _is_infrastructure(pod: Pod) -> bool:
+    """Whether it is a system pod or a node's agent, such as the driver without which the preemptor would not start."""
+    owner = pod.metadata.controller
+    is_daemon = owner is not None and owner.kind == DAEMON_SET
+    is_agent = is_daemon and not pod.has_claims and not any(map(is_extended_name, charge_of(pod, ()).amounts))
+    return is_agent or is_system_pod(pod)
+
+
 def _tenure(cluster: Cluster, pod: Pod) -> Tenure:
     meta = pod.metadata
     if meta.deletion_timestamp or cluster.placements.is_victim(meta.uid):
         return Tenure.LEAVING
-    owner = meta.controller
-    if pod.spec.scheduler_name not in cluster.scheduler_names or (owner is not None and owner.kind == "Node"):
+    # Anyone can name a Node as the owner of a pod, but a pod with this annotation cannot be scheduled.
+    if pod.spec.scheduler_name not in cluster.scheduler_names or MIRROR in meta.annotations:
         return Tenure.FOREIGN
     if pod.spec.node_name:
         return Tenure.RUNNING

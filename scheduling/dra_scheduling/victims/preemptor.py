@@ -11,11 +11,13 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import LONE_POD, Job
+from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
 
+NEVER = "Never"
 COUNTED_CLASSES = 4
 """Of a gang's classes of pods, so many get a bound of their own."""
 
@@ -37,8 +39,21 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]
         own = job.key if job.key.kind != LONE_POD or job.preemption_delay or pod.has_storage else None
-        policy = job.preemption_policy or pod.spec.preemption_policy
+        policy = self.never_preempts, self.is_system
         return own, self.classes, self.count, job.queue, job.priority, job.preemptibility, policy
+
+    @property
+    def never_preempts(self) -> bool:
+        """Whether the job or a pod has the policy Never. Only a PodGroup of Kubernetes overrides that of its pods."""
+        job = self.job
+        if job.key.kind == KUBERNETES_GROUP and job.preemption_policy:
+            return job.preemption_policy == NEVER
+        return job.preemption_policy == NEVER or any(pod.spec.preemption_policy == NEVER for pod in self.pods)
+
+    @property
+    def is_system(self) -> bool:
+        """Whether it preempts by priority alone, as in kube-scheduler."""
+        return all(map(is_system_pod, self.pods))
 
     @property
     def count(self) -> int:

@@ -10,6 +10,7 @@ from dra_scheduling.victims.units import FREE, Tier, Unit
 
 FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
+INFRASTRUCTURE = "node agents or system pods"
 NOT_PREEMPTIBLE = "not preemptible"
 
 
@@ -47,16 +48,20 @@ class Rights:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""
         raise NotImplementedError
 
+    def _exemption(self, standing: Standing) -> str:
+        """Return why such pods stay, whichever queue they are in; empty if they need not."""
+        # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
+        if not standing.is_preemptible and (standing.is_preemptibility_set or self._cluster.queues):
+            return NOT_PREEMPTIBLE
+        return INFRASTRUCTURE if standing.is_infrastructure else ""
+
     def _verdict(self, standing: Standing) -> Tier | str:
         tenure = standing.tenure
         if tenure is Tenure.LEAVING:
             return FREE
         if tenure is Tenure.FOREIGN:
             return FOREIGN
-        # Without queues, a priority of 100 is as good as any other, as in kube-scheduler.
-        if not standing.is_preemptible and (standing.is_preemptibility_set or self._cluster.queues):
-            return NOT_PREEMPTIBLE
-        rank = self._queue_rank(standing)
+        rank = self._exemption(standing) or self._queue_rank(standing)
         if isinstance(rank, str):
             return rank
         return BEING_BOUND if tenure is Tenure.BINDING else Tier(tenure, rank, standing.priority)
@@ -71,7 +76,20 @@ class Preempt(Rights):
     def _queue_rank(self, standing: Standing) -> int | str:
         if self._cluster.queues and standing.queue != self._job.queue and standing.tenure is not Tenure.FOREIGN:
             return "of other queues"
+        return self._by_priority(standing)
+
+    def _by_priority(self, standing: Standing) -> int | str:
         return 0 if standing.priority < self._job.priority else "of equal or higher priority"
+
+
+class SystemPreempt(Preempt):
+    """Victims of a system pod have a lower priority. Nothing that a tenant sets may keep DNS or the network down."""
+
+    def _queue_rank(self, standing: Standing) -> int | str:
+        return self._by_priority(standing)
+
+    def _exemption(self, standing: Standing) -> str:  # noqa: ARG002 - nobody is exempt
+        return ""
 
 
 class Consolidate(Rights):
@@ -89,4 +107,6 @@ class Consolidate(Rights):
         return "tied to a named ResourceClaim" if has_named_claim else ""
 
     def _queue_rank(self, standing: Standing) -> int | str:
+        if standing.priority > self._job.priority:
+            return "of higher priority"
         return "nominated" if standing.tenure is Tenure.NOMINATED else 0

@@ -8,7 +8,10 @@ from math import inf
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption.protection import asks_to_stay
+from dra_scheduling.model.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
+from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.victims.bounds import RoomBound
 from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
 from dra_scheduling.victims.preemptor import Preemptor
@@ -207,11 +210,13 @@ class Candidates:
         of_member = next((why for why in verdicts if isinstance(why, str)), "")
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
+        if self._rights.reason == CONSOLIDATE and any(asks_to_stay(one.pod, self._now) for one in unit.occupants):
+            return f"annotated with {DO_NOT_DISRUPT}"
         return of_member or self._min_runtime(unit) or self._rights.protection(unit)
 
     def _min_runtime(self, unit: Unit) -> str:
         job, queues = unit.job, self._cluster.queues
-        if not queues or unit.is_surplus or unit.tier.tenure is not Tenure.RUNNING:
+        if not queues or unit.is_surplus or unit.tier.tenure is not Tenure.RUNNING or self._preemptor.is_system:
             return ""
         seconds = queues.min_runtime(self._preemptor.job.queue, job.queue)
         if not seconds:

@@ -10,6 +10,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster, pod_refusals
+from dra_scheduling.cycle.gang_batches import node_holds
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
@@ -128,6 +129,8 @@ def explain_with_supply(
     cluster: Cluster, pod: Pod, now: str, eviction: EvictionSettings = DEFAULT_EVICTION
 ) -> Explanation:
     """Return the explanation of a pod as the cluster is at this time (RFC 3339), nodes to be included."""
+    pending = filter(cluster.is_pending, cluster.placements.pods.values())
+    cluster.gang_nodes.update(node_holds(cluster, pending, {}, seconds_of(now)))
     explanation = _with_job(cluster, pod, eviction, seconds_of(now))
     inventory = cluster.inventory
     is_settled = (

@@ -8,6 +8,7 @@ import yaml
 
 from dra_builders.shorthand import Json
 from dra_cases.gang_worlds import objects
+from dra_cases.victim_worlds import VictimWorld, objects_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
@@ -48,3 +49,19 @@ def test_a_stale_gang_is_evicted_after_its_grace_period(case: Json) -> None:
                 loop.observe(ObjectRemoved(pod), now)
 
     assert (evicted, loop.next_time()) == (case["evicted"], None)
+
+
+def test_a_gang_stays_while_victims_make_room_for_its_replacement() -> None:
+    member = {"group": "g", "priority": 9}
+    pods = {
+        "slow": {"runs": "a", "spec": {"terminationGracePeriodSeconds": 300}},
+        "old": {**member, "runs": "a"},
+        "new": member,
+    }
+    world = VictimWorld(objects_of({"nodes": {"a": {"cpu": 2}}, "groups": {"g": {"min": 2}}, "pods": pods}))
+
+    assert not any(one.stale for one in (*world.run(), *world.run(100)))
+    assert world.victims == ["slow"]
+
+    world.remove(Pod, "new")
+    assert any(one.stale for one in world.run(10))

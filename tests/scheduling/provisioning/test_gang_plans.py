@@ -11,7 +11,7 @@ from dra_builders.worlds import SHORT, standard_classes
 from dra_cases.charged_worlds import gpu_resource
 from dra_cases.turns import NOW, Play
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.events import LeadershipChanged, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.plan_batch import PlanSettings
@@ -20,6 +20,7 @@ from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.wire import KubernetesObject, read
+from dra_simulator.explain.explain_pod import explain_with_supply
 
 BASE, LISTED = yaml.safe_load_all(Path(__file__).with_name("gangs").joinpath("plans.yaml").read_text())
 CASES = {case["name"]: case for case in LISTED}
@@ -152,3 +153,16 @@ def test_room_that_a_higher_priority_takes_while_the_gang_waits_is_replaced() ->
     server.wait()
 
     assert (list(server.bound), server.launched) == (["other"], ["one z2"] * 4)
+
+
+def test_an_explanation_finds_the_held_nodes_without_the_loop() -> None:
+    server = Server({})
+    server.launch(next(iter(server.made.values())))
+    server.play.add({"pods": {"small": {"wants": ["r"]}}})
+    cluster = server.loop.cluster
+    cluster.gang_nodes.update({})
+    (pod,) = (one for one in cluster.placements.pods.values() if one.key.name == "small")
+
+    (nodes,) = explain_with_supply(cluster, pod, time_of(server.now)).nodes
+
+    assert "held for PodGroup default/g" in nodes.view.refusals[0].message

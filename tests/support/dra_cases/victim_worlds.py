@@ -4,6 +4,7 @@ The shorthand has these further words here. `gpus` of a node are devices of driv
 `gpus` of a pod its claim for some, allocated if it runs. `started` is how many seconds ago. A pod with `moves` has a
 controller. `budgets` are the allowed disruptions by the `budget` of pods, and `quotas` the GPU quotas by their `queue`.
 A pod that `replaces` another has its controller. `native` are specs of Kubernetes' PodGroups, which pods are `in`.
+`priorities` are the values of PriorityClasses.
 """
 
 from collections import Counter
@@ -56,7 +57,9 @@ def _pod(name: str, said: Json, taken: Counter[str]) -> Json:
     if "in" in said:
         found["spec"] = {"schedulingGroup": {"podGroupName": said["in"]}, **said.get("spec", {})}
     if said.get("moves"):
-        found["metadata"] = {"ownerReferences": [{**OWNER, "name": name, "uid": f"owner-{said.get('replaces', name)}"}]}
+        found["metadata"] = said.get("metadata", {}) | {
+            "ownerReferences": [{**OWNER, "name": name, "uid": f"owner-{said.get('replaces', name)}"}]
+        }
     if count := found.pop("gpus", 0):
         found["wants"] = {"requests": [{"name": "r", "count": count}]}
         if node:
@@ -67,6 +70,9 @@ def _pod(name: str, said: Json, taken: Counter[str]) -> Json:
 
 def _policies(world: Json) -> Iterator[Json]:
     yield from standard_classes()
+    for name, value in world.get("priorities", {}).items():
+        priority_class = made("scheduling.k8s.io/v1", "PriorityClass", name, spec={})
+        yield {**priority_class, "value": value, "preemptionPolicy": "PreemptLowerPriority"}
     for name, said in world.get("native", {}).items():
         spec = {"schedulingPolicy": {"gang": {"minCount": 1}}, **said}
         yield made("scheduling.k8s.io/v1beta1", "PodGroup", name, spec=spec, namespace="default")

@@ -14,11 +14,13 @@ from dra_operator.logs import log
 from dra_operator.roles.scheduler.stored_request import StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 
 WITHDRAW_AGAIN_SECONDS = 5.0
@@ -49,12 +51,20 @@ class BindRequestWriter:
     """A number of writers behind one queue."""
 
     def __init__(
-        self, api: Api, cache: Cache, reports: Reports, *, backoff_limit: int, may_write: Callable[[], bool]
+        self,
+        api: Api,
+        cache: Cache,
+        reports: Reports,
+        *,
+        backoff_limit: int,
+        may_write: Callable[[], bool],
+        gpu: DeviceResource = DEFAULT_GPU,
     ) -> None:
         self._api = api
         self._cache = cache
         self._reports = reports
         self._backoff_limit = backoff_limit
+        self._gpu = gpu
         self._may_write = may_write
         self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
@@ -96,7 +106,7 @@ class BindRequestWriter:
                 self._reports.ended(member.pod, final)
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
-        pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id)
+        pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id, self._gpu)
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
         try:
             async with self._turns.at(pod.key):

@@ -109,6 +109,7 @@ class SchedulerRole:
             api,
             cache,
             Reports(ended=self._bind_request_written, refused=self._not_written),
+            gpu=gpu_named(settings.gpu),
             backoff_limit=settings.backoff_limit,
             may_write=lambda: leadership.is_leading,
         )

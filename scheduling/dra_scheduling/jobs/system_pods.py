@@ -1,0 +1,12 @@
+"""The pods that the cluster itself depends on, such as DNS and the network's agents."""
+
+from dra_scheduling.model.pods import Pod
+
+SYSTEM_PRIORITY = 2_000_000_000
+"""That of `system-cluster-critical`. The API server keeps the classes of users below it."""
+SYSTEM_NAMESPACE = "kube-system"
+
+
+def is_system_pod(pod: Pod) -> bool:
+    """Whether the pod stands above the queues. Its priority alone is not enough: by default anyone may use it."""
+    return pod.spec.priority >= SYSTEM_PRIORITY and pod.metadata.namespace == SYSTEM_NAMESPACE
