@@ -76,7 +76,7 @@ def _filled(left: int, needs: dict[int, int], weights: dict[int, int], granule: 
     # Two different quotients of such weights differ by more than 2^-shift, so this order is exact.
     shift = 2 * weight.bit_length()
     parts: dict[int, int] = {}
-    remainders = []
+    remainders: list[tuple[int, int]] = []
     rounded = 0
     for _, index in sorted([((need << shift) // weights[index], index) for index, need in needs.items()]):
         if not remainders and needs[index] * weight <= left * weights[index]:
