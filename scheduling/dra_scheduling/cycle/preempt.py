@@ -67,6 +67,8 @@ class Preemption:
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None:
             return refused, 0
+        # The victim of a promise that has just ended may be chosen again, and must not have two places then.
+        self.promises.has_released |= self.promises.moves.expire(now)
         result = self._result(preemptor, now, is_late)
         if result.victims is not None:
             return self.promises.make(preemptor.pods, result.victims, now), result.steps + PROMISE_STEPS

@@ -51,3 +51,11 @@ def test_the_place_is_free_at_once_if_the_victim_stays(world: VictimWorld) -> No
     world.remove(Pod, "h")
     world.run()
     assert not world.scheduler.state.moves
+
+
+def test_the_place_is_free_for_the_very_next_search(world: VictimWorld, resource: str) -> None:
+    world.remove(Pod, "h")
+    world.remove(Pod, "rival")
+    world.put(*objects_of({"pods": {"again": {resource: 3}}}))
+    assert [one.name for one in world.run()[0].victims] == ["l"]
+    assert len(world.scheduler.state.moves) == 1
