@@ -2,9 +2,10 @@
 
 import pytest
 
+from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
-from dra_cases.victim_worlds import NOW, VictimWorld, objects_of
+from dra_cases.victim_worlds import VictimWorld, objects_of
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.actions import SearchResult, find_victims

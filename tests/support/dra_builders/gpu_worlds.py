@@ -30,6 +30,12 @@ def gpu_manifests(world: Json, now: float = NOW, gpu_class: str = GPU_CLASS) -> 
         status = said if isinstance(said, dict) else {"disruptionsAllowed": said, "currentHealthy": 9}
         spec = {"selector": {"matchLabels": {"budget": name}}}
         yield made("policy/v1", "PodDisruptionBudget", name, spec=spec, status=status, namespace="default")
+    for name, value in world.get("priorities", {}).items():
+        priority_class = made("scheduling.k8s.io/v1", "PriorityClass", name, spec={})
+        yield {**priority_class, "value": value, "preemptionPolicy": "PreemptLowerPriority"}
+    for name, said in world.get("native", {}).items():
+        spec = {"schedulingPolicy": {"gang": {"minCount": 1}}, **said}
+        yield made("scheduling.k8s.io/v1beta1", "PodGroup", name, spec=spec, namespace="default")
     nodes = {name: one for key, said in world.get("nodes", {}).items() for name, one in copies(key, said or {}).items()}
     slices = [
         {"name": name, "pool": name, "node": name, "devices": [f"g{number}" for number in range(said["gpus"])]}
@@ -66,10 +72,14 @@ def _fields(name: str, said: Json, now: float) -> Json:
     if said.get("runs"):
         found["status"] = {"phase": "Running", "startTime": time_of(now - said.get("started", 1000)), **READY}
     if said.get("moves"):
-        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": name, "uid": f"of-{name}", "controller": True}
+        # A kind that has no controller on a real server.
+        first = said.get("replaces", name)
+        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": first, "uid": f"owner-{first}", "controller": True}
         found["metadata"] = {"ownerReferences": [owner]}
     if "grace" in said:
         found["spec"] = {"terminationGracePeriodSeconds": said["grace"]}
+    if "in" in said:
+        found = merged(found, {"spec": {"schedulingGroup": {"podGroupName": said["in"]}}})
     return found
 
 

@@ -1,4 +1,4 @@
-"""The worlds of KAI's scale tests, for any number of nodes with 8 GPUs each, in the words of `victim_worlds`."""
+"""The worlds of KAI's scale tests, for any number of nodes with 8 GPUs each, in the words of `gpu_worlds`."""
 
 from dra_builders.shorthand import Json
 

@@ -1,20 +1,10 @@
-"""Worlds with victims, and a scheduler that is told step by step what becomes of them.
-
-The shorthand has these further words here. `gpus` of a node are devices of driver `a` in a pool of its name, and
-`gpus` of a pod its claim for some, allocated if it runs. `started` is how many seconds ago. A pod with `moves` has a
-controller. `budgets` are the allowed disruptions by the `budget` of pods, and `quotas` the GPU quotas by their `queue`.
-A pod that `replaces` another has its controller. `native` are specs of Kubernetes' PodGroups, which pods are `in`.
-`priorities` are the values of PriorityClasses.
-"""
-
-from collections import Counter
-from collections.abc import Iterator
+"""Worlds with victims, and a scheduler that is told step by step what becomes of them."""
 
 from msgspec.structs import replace
 
+from dra_builders.gpu_worlds import NOW, gpu_manifests
 from dra_builders.shorthand import Json
-from dra_builders.worlds import SOON, made, manifests, standard_classes
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_builders.worlds import standard_classes
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, ObjectRemoved, WriteResult
@@ -27,64 +17,10 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read
 
-NOW = seconds_of(SOON) - 10
-OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": True}
-LABELS = {"budget": "budget", "queue": "kai.scheduler/queue", "is": "kai.scheduler/preemptibility"}
-
 
 def objects_of(world: Json) -> list[KubernetesObject]:
-    """Return the objects of a world."""
-    slices = [
-        {"name": name, "pool": name, "node": name, "devices": [f"g{number}" for number in range(said["gpus"])]}
-        for name, said in world.get("nodes", {}).items()
-        if said.get("gpus")
-    ]
-    taken = Counter[str]()
-    pods = {name: _pod(name, said, taken) for name, said in world.get("pods", {}).items()}
-    plain = {**world, "slices": [*slices, *world.get("slices", [])], "pods": pods, "budgets": {}}
-    return [read(raw) for raw in (*_policies(world), *manifests(plain))]
-
-
-def _pod(name: str, said: Json, taken: Counter[str]) -> Json:
-    labels = {label: said[word] for word, label in LABELS.items() if word in said}
-    found = {**said, "labels": labels | said.get("labels", {})}
-    if node := said.get("runs"):
-        found["status"] = {
-            "phase": "Running",
-            "startTime": time_of(NOW - said.get("started", 1000)),
-            **said.get("status", {}),
-        }
-    if "in" in said:
-        found["spec"] = {"schedulingGroup": {"podGroupName": said["in"]}, **said.get("spec", {})}
-    if said.get("moves"):
-        found["metadata"] = said.get("metadata", {}) | {
-            "ownerReferences": [{**OWNER, "name": name, "uid": f"owner-{said.get('replaces', name)}"}]
-        }
-    if count := found.pop("gpus", 0):
-        found["wants"] = {"requests": [{"name": "r", "count": count}]}
-        if node:
-            found["wants"] |= {"has": [f"{node}/g{taken[node] + one}" for one in range(count)], "users": [name]}
-            taken[node] += count
-    return found
-
-
-def _policies(world: Json) -> Iterator[Json]:
-    yield from standard_classes()
-    for name, value in world.get("priorities", {}).items():
-        priority_class = made("scheduling.k8s.io/v1", "PriorityClass", name, spec={})
-        yield {**priority_class, "value": value, "preemptionPolicy": "PreemptLowerPriority"}
-    for name, said in world.get("native", {}).items():
-        spec = {"schedulingPolicy": {"gang": {"minCount": 1}}, **said}
-        yield made("scheduling.k8s.io/v1beta1", "PodGroup", name, spec=spec, namespace="default")
-    for name, said in world.get("budgets", {}).items():
-        status = said if isinstance(said, dict) else {"disruptionsAllowed": said}
-        spec = {"selector": {"matchLabels": {"budget": name}}}
-        yield made("policy/v1", "PodDisruptionBudget", name, spec=spec, status=status, namespace="default")
-    for name, said in world.get("quotas", {}).items():
-        terms = said if isinstance(said, dict) else {"quota": said}
-        gpu = {"quota": terms.get("quota", 0), "limit": terms.get("limit", -1), "overQuotaWeight": 1}
-        resources = {"gpu": gpu, **terms.get("resources", {})}
-        yield made("scheduling.run.ai/v2", "Queue", name, spec={"resources": resources, **terms.get("spec", {})})
+    """Return the objects of a world whose GPUs are of the class `a`."""
+    return [read(raw) for raw in (*standard_classes(), *gpu_manifests(world, gpu_class="a"))]
 
 
 class VictimWorld(SilentReporter):
