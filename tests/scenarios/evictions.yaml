@@ -87,12 +87,15 @@ S39a a dearer victim goes while the cheaper has not had its minimum runtime:
     pods: {fresh: {runs: n1, started: 30}, dear: {runs: n1, started: 62, priority: 60}}
   steps:
     asks: {pods: {high: *high}, evicts: dear, binds: high@n1}
+  # A slow machine must not use up the protection.
+  onServer: {world: {quotas: {default-queue: {spec: {preemptMinRuntime: 600s}}}, pods: {dear: {started: 602}}}}
 
 S39b after its minimum runtime the cheaper one goes:
   like: S39a
   world: {pods: {fresh: {started: 62}}}
   steps:
     asks: {pods: {high: *high}, evicts: fresh, binds: high@n1}
+  onServer: null
 
 S39c elastic surplus has no minimum runtime:
   like: S39a
@@ -106,4 +109,4 @@ S39d a preemptor wakes up when the minimum runtime ends:
   steps:
     too early: {pods: {high: *high}, seconds: 28, waits: {high: min-runtime of 60s}}
     in time: {seconds: 10, evicts: fresh, binds: high@n1}
-  onServer: {world: {pods: {fresh: {started: 57}}}, steps: {too early: null, in time: {pods: {high: *high}}}}
+  onServer: {world: {pods: {fresh: {started: 597}}}, steps: {too early: null, in time: {pods: {high: *high}}}}

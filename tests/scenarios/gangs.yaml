@@ -51,7 +51,7 @@ S21a a gang whose pods succeed one by one is not stale:
     groups: {g: {min: 3}}
     pods: {g: {runs: {n1: 3}, group: g}}
   steps:
-    first: {finishes: {g-n1-0: Succeeded}, seconds: 70, charged: {default-queue: 2}}
+    first: {finishes: {g-n1-0: Succeeded}, seconds: 70, lasts: 5, charged: {default-queue: 2}}
     second: {finishes: {g-n1-1: Succeeded}, seconds: 70, charged: {default-queue: 1}}
     third: {finishes: {g-n1-2: Succeeded}, charged: {default-queue: 0}}
   onServer: *short

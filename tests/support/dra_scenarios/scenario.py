@@ -25,6 +25,7 @@ class Step(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True
     restarts: bool = False
     binder: str = "running"
     seconds: int = 20
+    lasts: int = 0
     evicts: str = ""
     reason: str = "Preempt"
     binds: str = ""
