@@ -30,6 +30,8 @@ def test_everything_that_the_demo_shows_is_true() -> None:
     assert "no second NodeClaim was made" in done.stdout
     assert done.stdout.count("$ dra nodeclaims") == 2
     assert "are gone" in done.stdout
+    assert "training: 2 pods run, 0 wait" in done.stdout
+    assert done.stdout.count("research: 4 pods run, 0 wait") == 2
     assert not folder_in(done.stdout).exists()
 
 

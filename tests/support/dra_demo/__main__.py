@@ -1,4 +1,4 @@
-"""`make demo`: a control plane, the operator with its own rights, every kind of pod, and a node made for one.
+"""`make demo`: a control plane, the operator with its own rights, every kind of pod, a new node, and two queues.
 
 `KEEP=1` leaves it running. `NODE=real` runs the pods of the first half on real nodes.
 """
@@ -26,7 +26,7 @@ from dra_controlplane.installation import (
 )
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.server import Ending as PlaneEnding
-from dra_demo import real_nodes, zones
+from dra_demo import real_nodes, reclaim, zones
 from dra_demo.newnode import NewNode
 from dra_demo.play import Play
 from dra_demo.program import COMMAND, Ending, Operator, ProgramError
@@ -44,6 +44,7 @@ LOOKS = (
     "kubectl get pvc -n demo",
     "kubectl describe pod never-fits -n demo",
     f"{Path(sys.executable).with_name('dra')} explain pod never-fits -n demo",
+    f"{Path(sys.executable).with_name('dra')} queues",
     "kubectl get nodepools,instancetypes",
     "kubectl apply --server-side --force-conflicts -f manifests/samples/new-node.yaml",
     "kubectl get nodeclaims --watch",
@@ -93,6 +94,7 @@ def _run(screen: Screen, *, keeps: bool) -> int:
         is_true = play.check(plane.client_for_service_account(OPERATOR_NAMESPACE, SCHEDULER_ACCOUNT))
         is_true = zones.run(api, operator, screen) and is_true
         is_true = NewNode(api, plane.kubeconfig, (operator, provider), screen).run() and is_true
+        is_true = reclaim.run(api, operator, screen) and is_true
         _say_how_to_look_around(screen, plane, (operator, provider), keeps=keeps)
         if keeps:
             stack.pop_all()
