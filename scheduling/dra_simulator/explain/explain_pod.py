@@ -151,7 +151,9 @@ def _with_job(cluster: Cluster, pod: Pod, eviction: EvictionSettings, time: floa
     if job is None:
         return explanation
     path = {name: name for name in reversed(cluster.queues.path(job.queue))} if job.queue else {}
-    return msgspec.structs.replace(explanation, job=job, queues=queue_report(cluster, path))
+    # The scores of one pod do not say where its gang goes.
+    scores = () if job.gang else explanation.scores
+    return msgspec.structs.replace(explanation, scores=scores, job=job, queues=queue_report(cluster, path))
 
 
 def explain(cluster: Cluster, pod: Pod) -> Explanation:

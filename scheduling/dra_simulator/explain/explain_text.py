@@ -28,7 +28,8 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
         lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]
         return [title, *job, volumes_table(explanation.volumes), "\n".join(lines)]
     shown = explanation.nodes[:MOST_SHOWN]
-    said = tuple((_called(group), _text(group.reasons) or "takes the pod") for group in shown)
+    fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
+    said = tuple((_called(group), _text(group.reasons) or fits) for group in shown)
     blocks: list[Block] = [
         title,
         *job,
