@@ -64,7 +64,7 @@ fmt: sync ## rewrite what ruff can mend
 	$(BIN)/ruff format
 	$(BIN)/ruff check --fix
 
-bench: control-plane ## measure speed and memory beside kube-scheduler (ONLY=decisions,pod-rules,binds,binds-plain,binds-spread,binds-anti-affinity,start-up,operator-memory,allocator,candidates,planning,disruption,gate)
+bench: control-plane ## measure speed and memory beside kube-scheduler (ONLY=decisions,pod-rules,binds,binds-plain,binds-spread,binds-anti-affinity,start-up,operator-memory,allocator,candidates,planning,disruption,gate,queues,gangs,victims)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(BENCH)
 
 oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)

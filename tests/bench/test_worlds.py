@@ -43,6 +43,6 @@ def test_only_the_last_instance_types_of_a_turn_have_no_devices() -> None:
 
 @pytest.mark.parametrize("workload", WORKLOADS, ids=lambda workload: workload.name)
 def test_all_pods_of_a_workload_are_placed(workload: Workload) -> None:
-    (rate,) = pod_rules.measure(lambda _: None, [workload], size=20)
+    (rate,) = pod_rules.measure(lambda _: None, [workload.name], size=20)
 
     assert rate.placed == workload.scaled(20).pods

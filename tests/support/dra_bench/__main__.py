@@ -19,16 +19,20 @@ from dra_bench import (
     decisions,
     disruption,
     gate,
+    job_binds,
+    job_decisions,
     memory,
     page,
     planning,
     pod_rules,
+    queue_shares,
     searches,
     startup,
     sweeps,
 )
 from dra_bench.machine import this_machine
-from dra_bench.report import Table
+from dra_bench.pod_workloads import WORKLOADS
+from dra_bench.report import Table, is_chosen
 from dra_controlplane.errors import ControlPlaneError
 from dra_oracle.build import OracleError
 
@@ -45,12 +49,13 @@ class Section(msgspec.Struct, frozen=True):
     """The arguments of the command that `measure` takes by name, after the function that shows progress."""
 
 
+SELECTABLE = ("rows", "size")
 BINDS_WITHOUT_DEVICES = {
     f"binds-{one.kind}": Section(partial(binds.measure, workloads=(one,)), binds.table) for one in binds.WITHOUT_DEVICES
 }
 SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
-    "pod-rules": Section(pod_rules.measure, pod_rules.table, ("workloads", "size")),
+    "pod-rules": Section(pod_rules.measure, pod_rules.table, SELECTABLE),
     "binds": Section(binds.measure, binds.table),
     **BINDS_WITHOUT_DEVICES,
     "start-up": Section(partial(startup.measure, startup.PLAIN), startup.table, ("size",)),
@@ -62,8 +67,17 @@ SECTIONS: Mapping[str, Section] = {
     "planning": Section(planning.measure, planning.table),
     "disruption": Section(disruption.measure, disruption.table),
     "gate": Section(gate.measure, gate.table),
+    "queues": Section(queue_shares.measure, queue_shares.table, ("size",)),
+    "gang-decisions": Section(partial(job_decisions.measure, job_decisions.GANGS), job_decisions.table, SELECTABLE),
+    "gang-binds": Section(job_binds.measure_gangs, binds.table, SELECTABLE),
+    "victim-decisions": Section(partial(job_decisions.measure, job_decisions.VICTIMS), job_decisions.table, SELECTABLE),
+    "victim-binds": Section(job_binds.measure_reclaim, job_binds.reclaim_table, SELECTABLE),
 }
-GROUPS: Mapping[str, tuple[str, ...]] = {"allocator": ("searches", "one-pod", "memory")}
+GROUPS: Mapping[str, tuple[str, ...]] = {
+    "allocator": ("searches", "one-pod", "memory"),
+    "gangs": ("gang-decisions", "gang-binds"),
+    "victims": ("victim-decisions", "victim-binds"),
+}
 
 
 def main() -> int:
@@ -91,9 +105,9 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="make bench", description=__doc__)
     known = ", ".join((*SECTIONS, *GROUPS))
     parser.add_argument("--only", type=names, default=(), help=f"comma list of {known}")
-    parser.add_argument("--rows", dest="workloads", type=pod_rules.workloads_named, help="of pod-rules: plain,spread-*")
+    parser.add_argument("--rows", type=row_patterns, help="of pod-rules, gangs or victims: plain,reclaim-*")
     parser.add_argument(
-        "--nodes", dest="size", type=int, help="scale pod-rules, start-up or operator-memory to this many nodes"
+        "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
     )
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
@@ -109,6 +123,17 @@ def names(text: str) -> tuple[str, ...]:
         raise argparse.ArgumentTypeError(f"there is no section {unknown[0]}, only {known}")
     chosen = (section for name in wanted for section in GROUPS.get(name, (name,)))
     return tuple(dict.fromkeys(chosen)) or tuple(SECTIONS)
+
+
+def row_patterns(text: str) -> tuple[str, ...]:
+    """Return a comma list of names or shell patterns, each of which selects some row."""
+    decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS))
+    known = [*(one.name for one in WORKLOADS), *decided, *job_binds.GANG_ROWS]
+    patterns = tuple(map(str.strip, text.split(",")))
+    for pattern in patterns:
+        if not any(is_chosen(name, [pattern]) for name in known):
+            raise argparse.ArgumentTypeError(f"there is no row {pattern}, only {', '.join(known)}")
+    return patterns
 
 
 def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:

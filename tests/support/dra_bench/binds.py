@@ -11,6 +11,7 @@ from dra_bench import world
 from dra_bench.load import LOOK_SECONDS, Load, Seen
 from dra_bench.processes import Cost, costs, spent
 from dra_bench.report import Say, Table
+from dra_cluster.apart import group_api
 from dra_cluster.operators import RunningOperator
 from dra_controlplane.installation import BASE, DEVELOPMENT, OPERATOR_NAMESPACE, apply_rights, install
 from dra_controlplane.server import ControlPlane
@@ -24,11 +25,19 @@ PEER = "kube-scheduler"
 
 
 class Workload(msgspec.Struct, frozen=True):
-    """So many pods of one kind, created at once."""
+    """So many pods of one kind, created at once: directly, or by Jobs with `gang` pods each."""
 
     kind: str
     pods: int
     nodes: int = NODES
+    gang: int = 0
+
+    def manifests(self, scheduler: str) -> list[world.Json]:
+        """The objects whose creation starts the clock."""
+        if not self.gang:
+            return [world.pod(number, scheduler, self.kind) for number in range(self.pods)]
+        pods = (world.pod(number, scheduler, self.kind) for number in range(self.pods // self.gang))
+        return [one for pod in pods for one in world.gang(pod, self.gang, group_api())]
 
 
 class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -110,7 +119,11 @@ def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS) -> list[Binds]:
 
 def measure_one(workload: Workload, name: str, say: Say) -> Binds:
     """Measure one workload on a fresh control plane."""
-    with ControlPlane() as plane:
+    gates = {"GenericWorkload": True} if workload.gang else {}
+    if workload.gang and group_api().endswith("v1alpha2"):
+        gates["GangScheduling"] = True
+    flags = [f"--runtime-config={group_api()}=true"] if workload.gang else []
+    with ControlPlane(feature_gates=gates, apiserver_flags=flags) as plane:
         install(plane.client(), BASE)
         with CONTESTANTS[name].start(plane) as own:
             pids = {server: plane.component(server).pid for server in SERVERS} | dict(own)
@@ -122,7 +135,7 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
         await load.create([world.namespace()])
         await load.create([*world.cluster(workload.nodes), world.claim_template()])
         await asyncio.sleep(SETTLE_SECONDS)
-        pods = [world.pod(number, CONTESTANTS[name].scheduler_name, workload.kind) for number in range(workload.pods)]
+        pods = workload.manifests(CONTESTANTS[name].scheduler_name)
         before, writes_before = costs(pids), await load.writes()
         async with load.bound_pods() as bound:
             telling = asyncio.create_task(_tell(f"{name}, {workload.kind}", bound, workload.pods, say))

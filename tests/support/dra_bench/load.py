@@ -11,6 +11,7 @@ import aiohttp
 import orjson
 
 from dra_bench.world import NAMESPACE, Json
+from dra_cluster.apart import group_api
 from dra_controlplane.client import MERGE_PATCH, path_of
 from dra_controlplane.server import ControlPlane
 
@@ -28,6 +29,9 @@ PLURALS = {
     "Namespace": "v1/namespaces",
     "Node": "v1/nodes",
     "Pod": "v1/pods",
+    "Job": "batch/v1/jobs",
+    "PodGroup": f"{group_api()}/podgroups",
+    "Queue": "scheduling.run.ai/v2/queues",
     "DeviceClass": "resource.k8s.io/v1/deviceclasses",
     "ResourceSlice": "resource.k8s.io/v1/resourceslices",
     "ResourceClaimTemplate": "resource.k8s.io/v1/resourceclaimtemplates",

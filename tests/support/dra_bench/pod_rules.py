@@ -1,14 +1,12 @@
 """How many pods with affinity, spread constraints or volumes the library places in a second."""
 
-import argparse
 from collections.abc import Sequence
-from fnmatch import fnmatchcase
 
 import msgspec
 
 from dra_bench.clock import frozen_heap, timed
 from dra_bench.pod_workloads import FULL_SIZE, WORKLOADS, Workload
-from dra_bench.report import Say, Table
+from dra_bench.report import Say, Table, is_chosen
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.wire import read
@@ -27,22 +25,10 @@ class Rate(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     target: int
 
 
-def workloads_named(text: str) -> tuple[Workload, ...]:
-    """Return the workloads that a comma list of names or shell patterns selects."""
-    chosen: list[Workload] = []
-    for pattern in text.split(","):
-        found = [one for one in WORKLOADS if fnmatchcase(one.name, pattern.strip())]
-        if not found:
-            known = ", ".join(one.name for one in WORKLOADS)
-            raise argparse.ArgumentTypeError(f"there is no row {pattern}, only {known}")
-        chosen += found
-    return tuple(dict.fromkeys(chosen))
-
-
-def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS, size: int = FULL_SIZE) -> list[Rate]:
+def measure(say: Say, rows: Sequence[str] = (), size: int = FULL_SIZE) -> list[Rate]:
     """Measure each workload once, scaled to `size` nodes."""
     rates = []
-    for workload in workloads:
+    for workload in (one for one in WORKLOADS if is_chosen(one.name, rows)):
         rates.append(_run(workload.scaled(size)))
         say(f"{workload.name}: {rates[-1].pods_per_cpu_second:,.0f} pods/s")
     return rates

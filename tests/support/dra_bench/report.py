@@ -1,6 +1,7 @@
 """What a benchmark tells: progress while it runs, a table in the end."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from fnmatch import fnmatchcase
 
 import msgspec
 
@@ -18,3 +19,8 @@ class Table(msgspec.Struct, frozen=True):
         """Return the table as Markdown."""
         lines = [self.columns, ("---",) * len(self.columns), *self.rows]
         return "".join(f"| {' | '.join(line)} |\n" for line in lines)
+
+
+def is_chosen(row: str, patterns: Sequence[str]) -> bool:
+    """Whether one of the shell patterns selects the row. Without patterns, all rows are selected."""
+    return not patterns or any(fnmatchcase(row, pattern) for pattern in patterns)

@@ -94,6 +94,16 @@ def pod(number: int, scheduler: str, kind: str) -> Json:
     }
 
 
+def gang(member: Json, size: int, group_api: str) -> Iterator[Json]:
+    """A Job of so many such pods, and the Kubernetes PodGroup that makes them a gang for either scheduler."""
+    meta = member["metadata"]
+    policy = {"schedulingPolicy": {"gang": {"minCount": size}}}
+    yield {"apiVersion": group_api, "kind": "PodGroup", "metadata": meta, "spec": policy}
+    spec = {**member["spec"], "restartPolicy": "Never", "schedulingGroup": {"podGroupName": meta["name"]}}
+    job = {"parallelism": size, "template": {"spec": spec}}
+    yield {"apiVersion": "batch/v1", "kind": "Job", "metadata": meta, "spec": job}
+
+
 def running_pod(number: int, node_: str) -> Json:
     """A pod that is bound already, about as big as pods are in real clusters."""
     labels = {"app.kubernetes.io/name": "service", "app.kubernetes.io/instance": f"service-{number % 50}"}
