@@ -1,5 +1,7 @@
 """The objects and the clock of a simulation, and what binder, kubelets and the claim controller write there."""
 
+from typing import cast
+
 from msgspec.structs import replace
 
 from dra_binder.allocations import released, reserved
@@ -25,12 +27,11 @@ class SimulatedApi:
         self._scheduler = scheduler
         self.cluster = scheduler.cluster
         self.time = time
-        self.objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}
+        self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
 
     def get(self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object of that name."""
-        found = self.objects.get((kind, key))
-        return found if isinstance(found, kind) else None
+        return cast("T | None", self.objects.get((kind, key)))
 
     def of(self, kind: type[T]) -> list[T]:
         """Return the objects of a kind, by name."""

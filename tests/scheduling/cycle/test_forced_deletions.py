@@ -24,7 +24,7 @@ from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read, read_as
-from dra_simulator.launch.simulated_cluster import endings
+from dra_simulator.launch.simulated_api import SimulatedApi
 
 SECONDS = 45.0
 RUNS = [{"state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]
@@ -113,9 +113,13 @@ def test_a_snapshot_keeps_the_cooldown() -> None:
 
 def test_the_simulator_ends_terminating_pods_in_the_ordinary_way() -> None:
     terminating = replace(RUNNING, metadata=replace(RUNNING.metadata, deletion_timestamp="2026-01-01T00:00:30Z"))
-    events = endings(after((ObjectChanged(terminating),)).cluster)
+    world = after((ObjectChanged(terminating),))
+    api = SimulatedApi(world.scheduler, world.now)
+    api.put(HELD)
 
-    assert names(after(events).decide(), Assignment) == ["new"]
+    api.delete(terminating)
+
+    assert names(world.decide(), Assignment) == ["new"]
 
 
 def share(name: str) -> ResourceClaim:

@@ -49,7 +49,7 @@ def only(key: str, value: str) -> NodeRequirement:
 def planned(world: Json, *claims: NodeClaim) -> SimulatedCluster:
     objects = map(read, (*standard_classes(), *manifests(world)))
     loop = SimulatedCluster((*claims, *objects), DEFAULT_SETTINGS, (), NOW)
-    loop.run()
+    loop.plan()
     return loop
 
 
@@ -57,7 +57,7 @@ def launch_all(loop: SimulatedCluster, random: Random) -> None:
     while in_flight(loop.cluster):
         assert loop.launch(RandomProvider(loop.cluster, random))
         # Some nodes come up together, others so late that waiting pods are planned for again.
-        loop.run(random.choice((0.0, HORIZON_SECONDS)) if in_flight(loop.cluster) else HORIZON_SECONDS)
+        loop.plan(random.choice((0.0, HORIZON_SECONDS)) if in_flight(loop.cluster) else HORIZON_SECONDS)
 
 
 def strays(loop: SimulatedCluster) -> dict[str, str]:
