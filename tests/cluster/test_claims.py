@@ -155,7 +155,7 @@ def test_a_pod_without_devices_fits_beside_them(world: World) -> None:
     world.pod("plain", containers=[{**container("main"), "resources": {"requests": {"cpu": "2"}}}])
 
     assert (world.bound("trainer"), world.bound("plain")) == (node, node)
-    assert world.request("plain")["spec"].get("resourceClaimAllocations") is None
+    assert not world.request("plain")
 
 
 def three_drivers(world: World) -> tuple[str, str, str]:
