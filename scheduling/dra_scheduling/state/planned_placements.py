@@ -70,13 +70,13 @@ class Plans:
         else:
             self._plans[uid] = plan
         if before is not None and before.promise is not None:
-            for awaited in {*before.promise.victims, *before.promise.victim_claims}:
+            for awaited in _awaited(before.promise):
                 del self._awaiting[awaited][uid]
                 if not self._awaiting[awaited]:
                     del self._awaiting[awaited]
             self._count_victims(before.assignment.promise, -1)
         if plan is not None and plan.promise is not None:
-            for awaited in (*plan.promise.victims, *plan.promise.victim_claims):
+            for awaited in _awaited(plan.promise):
                 self._awaiting.setdefault(awaited, {})[uid] = plan.promise
             self._count_victims(plan.assignment.promise, 1)
 
@@ -117,6 +117,10 @@ def as_promise(assignment: Assignment) -> Promise:
         victims=(*(victim.uid for victim in terms.victims), *terms.awaited),
         victim_claims=tuple(ObjectKey(*name.partition("/")[::2]) for name in terms.victim_claims),
     )
+
+
+def _awaited(promise: Promise) -> set[str | ObjectKey]:
+    return {*promise.victims, *promise.victim_claims}
 
 
 def _has_failed(before: BindRequest | None, request: BindRequest | None) -> bool:

@@ -7,6 +7,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
+import msgspec
+
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.devices.free_devices import NO_PROFILE
@@ -22,7 +24,7 @@ NOT_HELPFUL = Refusal(
 )
 
 
-class PodDemand(NamedTuple):
+class PodDemand(msgspec.Struct, frozen=True):
     """At least `count` pods have to be placed, each of one of the classes."""
 
     classes: tuple[PodClass, ...]
