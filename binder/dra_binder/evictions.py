@@ -1,6 +1,7 @@
 """Evicts the victims of a promise. Nobody is evicted before a dry run has passed for all victims of the whole gang."""
 
 from collections.abc import Awaitable, Callable
+from http import HTTPStatus
 
 import msgspec
 
@@ -10,9 +11,11 @@ from dra_binder.preparation import in_short, seconds_between
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
 from dra_binder.stops import GiveUp, Retry, Stop
-from dra_kube.errors import BudgetError, ConflictError, MissingError, UnclearError
+from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
 from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
+
+NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
 
 
 class Evicted(msgspec.Struct, frozen=True):
@@ -68,6 +71,10 @@ class EvictionAttempt:
             except (MissingError, ConflictError):
                 if _is_running(await self._read(victim)):
                     raise
+            except ApiError as error:
+                if victim.violates_budget and error.code == HTTPStatus.FORBIDDEN:
+                    return GiveUp(f"{NEEDS_DELETE}: {error}")
+                raise
         return None
 
     async def _void(self) -> Bound | Stop | None:
@@ -84,7 +91,9 @@ class EvictionAttempt:
         return Retry(f"node {node} does not exist") if self._ports.view.node(node) is None else None
 
     async def _dry_run(self, victim: Victim, pod: Pod) -> None:
-        if not victim.violates_budget:
+        if victim.violates_budget:
+            await self._ports.evictions.dry_run_delete(pod)
+        else:
             await self._ports.evictions.dry_run(pod)
 
     async def _evict(self, victim: Victim, pod: Pod) -> None:

@@ -109,6 +109,10 @@ class Evictions(Protocol):
         """Evict the pod through the Eviction API. Raises `BudgetError` if a PodDisruptionBudget forbids that."""
         ...
 
+    async def dry_run_delete(self, pod: Pod) -> None:
+        """Raise what `delete` would raise, and change nothing."""
+        ...
+
     async def delete(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say."""
         ...

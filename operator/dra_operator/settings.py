@@ -149,7 +149,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     )
     budgets: Annotated[
         BudgetPolicy,
-        _meta("PodDisruptionBudgets of victims. best-effort: violate one if there is no other way, as kube-scheduler."),
+        _meta(
+            "PodDisruptionBudgets of victims. best-effort: violate one if there is no other way, as kube-scheduler; "
+            "the binder then needs the right to delete pods."
+        ),
     ] = BudgetPolicy.RESPECT
     pod_consolidation: Annotated[
         bool, _meta("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")

@@ -88,7 +88,8 @@ def test_a_victim_that_may_violate_its_budget_is_deleted_only_if_it_has_to_be() 
 
     world.finish()
 
-    assert (world.terminating(), world.verbs()) == ("xy", [EVICTION, EVICTION, "delete pods", STATUS])
+    assert world.terminating() == "xy"
+    assert world.verbs() == [*["dry-run pods/delete"] * 2, EVICTION, EVICTION, "delete pods", STATUS]
 
 
 @pytest.mark.parametrize("lag", [0.0, 5.0])

@@ -11,6 +11,7 @@ from itertools import groupby
 from pathlib import Path
 
 import pytest
+import yaml
 
 from dra_builders import manifests
 from dra_cluster.apart import GROUP_GATES, Apart, group_api, set_apart
@@ -30,6 +31,7 @@ from dra_oracle.answers import unpacked
 pytestmark = pytest.mark.controlplane
 
 RELEASE_0_1_0 = "7817166"
+BEST_EFFORT_ACCESS = Path(__file__).parents[2] / "manifests/overlays/best-effort-budgets/access.yaml"
 BINDING = Match(method="POST", path="/binding$")
 EVICTION = Match(method="POST", path="/eviction$")
 DECISION = Match(method="POST", path="/bindrequests$")
@@ -236,6 +238,31 @@ def test_a_budget_that_comes_after_the_decision_is_respected(
 
     world.remove(BUDGETS, "web")
     wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
+
+
+def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
+    apart: Apart, world: World, scheduler: RunningOperator
+) -> None:
+    add_victims(world, grace=600)
+    add_budget(world, 1)
+    scheduler.kill()
+    forcing = apart.operators.add("best-effort", roles="scheduler", account="dra-scheduler", budgets="best-effort")
+    run_all(forcing)
+    try:
+        add_preemptor(world)
+        assert "overlays/best-effort-budgets" in world.failed("a")["status"]["reason"]
+
+        hold = Hold()
+        apart.proxy.disturb(EVICTION, hold.before())
+        for one in yaml.safe_load_all(BEST_EFFORT_ACCESS.read_text()):
+            world.create(one)
+        hold.reached()
+        assert terminating(world) == []
+
+        hold.release()
+        wait_until(lambda: terminating(world) == ["x", "y"], "the eviction and the deletion")
+    finally:
+        forcing.kill()
 
 
 def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Apart, world: World) -> None:

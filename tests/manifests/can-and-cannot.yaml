@@ -70,7 +70,6 @@ dra-binder:
     - [patch, "", pods/status]
     - [create, "", pods/binding]
     - [create, "", pods/eviction]
-    - [delete, "", pods]
     - [patch, scheduling.run.ai, bindrequests/status]
     - [delete, scheduling.run.ai, bindrequests]
     - [create, "", events]
@@ -80,6 +79,7 @@ dra-binder:
     - [patch, "", persistentvolumes]
     - [patch, "", persistentvolumeclaims]
   cannot:
+    - [delete, "", pods]
     - [create, "", persistentvolumes]
     - [create, "", persistentvolumeclaims]
     - [delete, "", persistentvolumes]

@@ -46,13 +46,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/binding]
     verbs: [create]
-  # Victims are evicted. They are deleted only where the scheduler is set to override PodDisruptionBudgets.
+  # Victims. Only overlays/best-effort-budgets lets it delete them against a PodDisruptionBudget.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [delete]
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests/status]
     verbs: [patch]

@@ -21,6 +21,11 @@ class KubeEvictions:
         """Evict the pod. Raises `BudgetError` if a PodDisruptionBudget forbids that."""
         await self._post(pod, "")
 
+    async def dry_run_delete(self, pod: Pod) -> None:
+        """Raise what `delete` would raise, and change nothing."""
+        # The server ignores the query of a DELETE that has a body.
+        await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod) | {"dryRun": ["All"]})
+
     async def delete(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say; it has its grace period."""
         await self._api.request("DELETE", PODS.object_path(pod.key), _only(pod))

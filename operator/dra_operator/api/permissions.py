@@ -28,7 +28,7 @@ from dra_operator.api_resources import (
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
-from dra_scheduling.victims.settings import EvictionMode
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 LEADING = frozenset(Role)
 REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
@@ -63,7 +63,9 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
         wanted += [_on(CLAIMS, verb, below) for below in ("status", "binding") for verb in ("update", "patch")]
         wanted += [_on(PODS, "get"), _on(PODS, "patch", "status"), _on(PODS, "create", "binding")]
         wanted += [_on(resource, verb) for resource in (VOLUMES, VOLUME_CLAIMS) for verb in ("get", "patch")]
-        wanted += [_on(PODS, "create", "eviction"), _on(PODS, "delete")]
+        wanted.append(_on(PODS, "create", "eviction"))
+        if settings.budgets is BudgetPolicy.BEST_EFFORT:
+            wanted.append(_on(PODS, "delete"))
         wanted += [_on(BIND_REQUESTS, "patch", "status"), _on(BIND_REQUESTS, "delete")]
     if Role.NODECLAIMS in settings.roles:
         wanted += _for_nodeclaims(settings.nodeclaims, frozenset(watched))

@@ -145,6 +145,10 @@ class InMemoryEvictions:
         action = f"create pods/eviction {pod.key}"
         await self._server.write(action, lambda: self._terminate(self._draw(pod, action, 1)))
 
+    async def dry_run_delete(self, pod: Pod) -> None:
+        action = f"dry-run pods/delete {pod.key}"
+        await self._server.write(action, lambda: self._server.expected(pod, action))
+
     async def delete(self, pod: Pod) -> None:
         action = f"delete pods {pod.key}"
         await self._server.write(action, lambda: self._terminate(self._server.expected(pod, action)))
