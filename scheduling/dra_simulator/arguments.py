@@ -111,7 +111,7 @@ def _add_check(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") 
     check = commands.add_parser(
         "check",
         help="say what is wrong or suspicious in manifests",
-        description="Says what is wrong or suspicious in DeviceClasses, claims, templates, slices, storage and pods.",
+        description="Says what is wrong or suspicious in DRA objects, storage, pods, NodePools, Queues and PodGroups.",
         epilog=CHECK_EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )

@@ -20,6 +20,7 @@ from dra_simulator.problems import InputProblem, UnusableInputError
 
 DONE = 0
 SHOWN = 5
+UNDECIDED = f"{PENDING}: the scheduler has not decided yet. dra simulate shows whether the gang fits."
 GangRecord = dict[str, Any]
 HEADERS = ("GANG", "QUEUE", "PRIORITY", "MINIMUM", "PLACED", "PENDING", "TOPOLOGY", "STATUS")
 
@@ -35,7 +36,8 @@ def run_gangs(arguments: argparse.Namespace) -> int:
     if arguments.name and not records:
         message = f"expected a group or its owner: {in_short([one['name'] for one in known], SHOWN) or 'there is none'}"
         raise UnusableInputError(*problems, InputProblem("gangs", f"PodGroup {arguments.name}", "-", message))
-    blocks = [*gang_blocks(records), *map(_subgroup_table, records if arguments.name else ())]
+    hints = [UNDECIDED] if any(one["status"] == PENDING for one in records) else []
+    blocks = [*gang_blocks(records), *hints, *map(_subgroup_table, records if arguments.name else ())]
     emit(records, blocks if records else ["No PodGroups: every pod is scheduled alone."], arguments.output, sys.stdout)
     if problems:
         raise UnusableInputError(*problems)

@@ -23,7 +23,7 @@ PATIENCE = 90.0
 
 @pytest.fixture(scope="module", autouse=True)
 def operator(apart: Apart) -> Iterator[RunningOperator]:
-    running = apart.operator("gangs", feature_gates="DRAWorkloadResourceClaims=true")
+    running = apart.operator("gangs")
     yield running
     running.kill()
 

@@ -23,6 +23,7 @@ NODE_ALLOCATABLE = "DRANodeAllocatableResources"
 OPTIONAL_NODE_OPERATIONS = "DRAOptionalNodeOperations"
 PARTITION_TYPES = "DRAPartitionableDevicesType"
 WORKLOAD_CLAIMS = "DRAWorkloadResourceClaims"
+"""Accepted, so that the gates of a cluster can be copied, but never read: the claims that a PodGroup lists apply."""
 COMPARISON_OPERATORS = "TaintTolerationComparisonOperators"
 
 ON_BY_DEFAULT = frozenset(
