@@ -255,7 +255,7 @@ def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
         hold = Hold()
         apart.proxy.disturb(EVICTION, hold.before())
         for one in yaml.safe_load_all(BEST_EFFORT_ACCESS.read_text()):
-            world.create(one)
+            world.api.apply(one)
         hold.reached()
         assert terminating(world) == []
 

@@ -82,14 +82,6 @@ class Capacity:
                 self._count(before or _NodeCapacity(), -1)
         return is_changed
 
-    def of_node(self, name: str) -> Amounts:
-        """Return what one node has or reaches."""
-        own, views = self._by_node.get(name, _NodeCapacity())
-        amounts = dict(own)
-        for view in views:
-            add_count(amounts, view[0].name, len(self._cards_in[view]) * ONE_DEVICE)
-        return amounts
-
     def views(self, resource: DeviceResource) -> Iterator[PoolOnNode]:
         """Yield the pools with devices of the resource, once for all nodes that reach the same of them."""
         return (view for (own, view), cards in self._cards_in.items() if cards and own is resource)

@@ -44,10 +44,6 @@ class ClusterCharges:
         whole = self._capacity.total if self._capacity else NO_AMOUNTS
         return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
 
-    def capacity_of(self, node: str) -> Amounts:
-        """Return what a node has or reaches, taken or not."""
-        return self._capacity.of_node(node) if self.book() and self._capacity else NO_AMOUNTS
-
     def charged(self, queue: str) -> Amounts:
         """Return what the queue holds or is promised. What its own leaving pods hand over counts once."""
         return self._figure(queue, Figure.CHARGED)

@@ -126,7 +126,7 @@ def allocate_job(
 ) -> tuple[Sequence[Outcome], int]:
     """Return the outcomes of the first pod's turn, counted in the cluster at once, and the search steps.
 
-    The other pods are its fellows. Those that the job's next step does not need have no outcome.
+    The other pods are of the same gang. Those that the job's next step does not need have no outcome.
     """
     job = cluster.jobs.group_of(pods[0])
     if job is not None and job.is_gang:

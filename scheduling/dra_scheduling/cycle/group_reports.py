@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.gangs.topology_domains import levels_of
@@ -26,7 +27,7 @@ SCHEDULED, UNSCHEDULABLE, DISRUPTION_TARGET = "Scheduled", "Unschedulable", "Dis
 NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
 PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
 """Every gang goes through these on its way."""
-KAI_REASONS = frozenset({"NonPreemptibleOverQuota", "OverLimit", "PreemptionDelayNotElapsed", "QueueDoesNotExist"})
+KAI_REASONS = frozenset({OVER_QUOTA, OVER_LIMIT, "QueueDoesNotExist"})
 
 
 class GroupReport(msgspec.Struct, frozen=True, kw_only=True):

@@ -39,7 +39,7 @@ class JobOrder:
     def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
         """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.
 
-        `decided` are the UIDs of the pods that have an outcome by now, such as the fellows of an earlier pod.
+        `decided` are the UIDs of the pods that have an outcome by now, such as the gang of an earlier pod.
         """
         if not (self._ready or _has_queues_or_groups(self._cluster)):
             batch = iter(in_turn(self._cluster, self._queue.take(now, limit)))

@@ -15,6 +15,7 @@ Turn = tuple[int, bool, int, Rank]
 NODE_POOL_LABEL = "karpenter.sh/nodepool"
 INITIALIZED_LABEL = "karpenter.sh/initialized"
 REGISTERED_LABEL = "karpenter.sh/registered"
+DEFAULT_GRACE_SECONDS = 30
 
 
 class ContainerResourceClaim(Value, frozen=True):
@@ -240,6 +241,12 @@ class Pod(Value, frozen=True):
     def is_finished(self) -> bool:
         """Whether its containers have ended for good: it holds nothing any more."""
         return self.status.phase in {"Succeeded", "Failed"}
+
+    @property
+    def grace_seconds(self) -> int:
+        """How long its containers may take to end."""
+        seconds = self.spec.termination_grace_period_seconds
+        return DEFAULT_GRACE_SECONDS if seconds is None else seconds
 
     @property
     def has_running_containers(self) -> bool:

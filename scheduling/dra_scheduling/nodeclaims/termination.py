@@ -26,7 +26,6 @@ ELAPSED = "TerminationGracePeriodElapsed"
 MIRROR = "kubernetes.io/config.mirror"
 LAST = frozenset({"system-cluster-critical", "system-node-critical"})
 """Priority classes whose pods go when all others have."""
-USUAL_GRACE = 30
 STUCK_SECONDS = 60.0
 """A pod whose own time to end is over for so long ends no more: its kubelet is gone."""
 
@@ -72,7 +71,7 @@ def _draining(claim: NodeClaim, pods: Iterable[Pod], now: str) -> Step:
 def _eviction(left: list[Pod], end: float | None, time: float) -> Step:
     ending = [seconds_of(pod.metadata.deletion_timestamp) + STUCK_SECONDS for pod in left if pod.metadata.is_deleting]
     staying = [pod for pod in left if not pod.metadata.is_deleting]
-    forced_at = {pod.key: end - _grace(pod) for pod in staying} if end is not None else {}
+    forced_at = {pod.key: end - pod.grace_seconds for pod in staying} if end is not None else {}
     forced = [pod for pod in staying if pod.key in forced_at and time >= forced_at[pod.key]]
     others = [pod for pod in left if pod.spec.priority_class_name not in LAST]
     evicted = [
@@ -92,11 +91,6 @@ def _eviction(left: list[Pod], end: float | None, time: float) -> Step:
 def _end_of(claim: NodeClaim) -> float | None:
     seconds = duration_of(claim.spec.termination_grace_period)
     return None if seconds is None else seconds_of(claim.metadata.deletion_timestamp) + seconds
-
-
-def _grace(pod: Pod) -> int:
-    seconds = pod.spec.termination_grace_period_seconds
-    return USUAL_GRACE if seconds is None else seconds
 
 
 def _is_stuck(pod: Pod, time: float) -> bool:

@@ -160,7 +160,7 @@ class QueueTree:
         """Return for how many seconds after its start a job of queue `victim` is safe from queue `preemptor`.
 
         Inside a queue that is the nearest `preemptMinRuntime` upwards. Between queues it is the nearest
-        `reclaimMinRuntime` from the victim's levelled ancestor upwards (KAI's `lca` method).
+        `reclaimMinRuntime` from the victim's diverging ancestor upwards (KAI's `lca` method).
         """
         if preemptor == victim:
             found = [self.written_terms(name).preempt_min_runtime for name in self.path(victim)]

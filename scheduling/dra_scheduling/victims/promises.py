@@ -13,7 +13,6 @@ from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.occupants import Occupant, Tenure
 from dra_scheduling.victims.victim_search import Victims
 
-DEFAULT_GRACE_SECONDS = 30
 LONGEST_GRACE_SECONDS = 365 * 86_400
 MARGIN_SECONDS = 60.0
 
@@ -76,6 +75,5 @@ def is_leaving(cluster: Cluster, uid: str) -> bool:
 
 def end_of(pod: Pod, now: float) -> float:
     """Return when the grace period of a pod ends that is evicted now, or was before."""
-    grace = pod.spec.termination_grace_period_seconds
-    end = seconds_of(pod.metadata.deletion_timestamp) or now + (DEFAULT_GRACE_SECONDS if grace is None else grace)
+    end = seconds_of(pod.metadata.deletion_timestamp) or now + pod.grace_seconds
     return min(end, now + LONGEST_GRACE_SECONDS)

@@ -17,7 +17,7 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import StaleGang
-from dra_scheduling.cycle.group_reports import PASSING_REASONS, GroupReport, kubernetes_conditions, pod_group_status
+from dra_scheduling.cycle.group_reports import INCOMPLETE, SCHEDULED, PASSING_REASONS, GroupReport, kubernetes_conditions, pod_group_status
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.conditions import Condition
@@ -111,9 +111,9 @@ class GroupWriter:
         """Record an Event for each new reason. A group that starts without having waited gets none."""
         before = {one.type: one.reason for one in group.status.conditions}
         for one in conditions:
-            if one.reason == before.get(one.type, "Scheduled") or one.reason in PASSING_REASONS - {"GangIncomplete"}:
+            if one.reason == before.get(one.type, SCHEDULED) or one.reason in PASSING_REASONS - {INCOMPLETE}:
                 continue
-            severity = EventType.NORMAL if one.reason in {"Scheduled", "Nominated"} else EventType.WARNING
+            severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated"} else EventType.WARNING
             self._event(group, severity, one.reason, one.message)
 
     async def _evict(self, key: ObjectKey) -> None:
