@@ -67,7 +67,7 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     for pod in in_job_order(cluster, pods):
         # A member that the minimum does without has another turn as surplus.
         while pod.key not in outcomes:
-            found, spent = allocate_job(cluster, (pod, *fellows_of(cluster, pod)), new_budget())
+            found, spent = allocate_job(cluster, (pod, *other_members(cluster, pod)), new_budget())
             for outcome in found:
                 outcomes[outcome.pod.key] = outcome
             steps += spent
@@ -113,7 +113,7 @@ def bind_request(
     )
 
 
-def fellows_of(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
+def other_members(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
     """Return the other pending members of the pod's gang; none if the pod is surplus of a gang without subgroups."""
     job = cluster.jobs.group_of(pod)
     if job is None or not job.is_gang or (not job.root.children and cluster.jobs.has_minimum(job)):

@@ -12,7 +12,7 @@ from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudge
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
-from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, fellows_of
+from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.forced_deletions import ForcedDeletions
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
@@ -102,8 +102,8 @@ class JobTurns:
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
-            fellows = filter(self._pods.queue.may_try, fellows_of(self.cluster, pod))
-            found, steps = self._with_held_places((pod, *fellows), budget, now)
+            others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
+            found, steps = self._with_held_places((pod, *others), budget, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)

@@ -19,7 +19,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
 from dra_scheduling.state.planned_placements import as_promise
-from dra_scheduling.victims.occupants import Tenure
+from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.promises import expiry, is_void, promised
 from dra_scheduling.victims.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
@@ -89,7 +89,7 @@ class PromisedJobs:
     def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
         """Promise the victims' place to the job, and return what its pods wait for."""
         self._reporter.evicting(found)
-        displaced = self.held_by(one.pod for one in found.pods if one.standing.tenure is Tenure.NOMINATED)
+        displaced = self.held_by(one.pod for one in found.pods if one.standing.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)
         self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())

@@ -151,7 +151,7 @@ class QueueTree:
             return _refusal("QueueNotLeaf", f"queue {queue} has child queues ({names}): pods run in leaf queues only")
         return None
 
-    def levelled(self, one: str, other: str) -> tuple[str, str]:
+    def diverging_ancestors(self, one: str, other: str) -> tuple[str, str]:
         """Return the ancestors of two queues just below their lowest common one; where none is, the queues."""
         pairs = zip(reversed(self.path(one)), reversed(self.path(other)), strict=False)
         return next((pair for pair in pairs if pair[0] != pair[1]), (one, other))
@@ -165,7 +165,7 @@ class QueueTree:
         if preemptor == victim:
             found = [self.written_terms(name).preempt_min_runtime for name in self.path(victim)]
         else:
-            path = self.path(self.levelled(preemptor, victim)[1])
+            path = self.path(self.diverging_ancestors(preemptor, victim)[1])
             found = [self.written_terms(name).reclaim_min_runtime for name in path]
         return next((seconds for seconds in found if seconds is not None), 0.0)
 

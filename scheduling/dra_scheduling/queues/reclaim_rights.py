@@ -1,6 +1,6 @@
 """Whether a job may take resources back from other queues, and from which of their jobs.
 
-Two queues are compared where their paths part (`QueueTree.levelled`). The rules are made so that no victim has the
+Two queues are compared by their `QueueTree.diverging_ancestors`. The rules are made so that no victim has the
 right to take its place back, which is what keeps reclaim from looping. Only `staying` charges count: a queue that is
 already losing pods does not pay for them twice.
 """
@@ -55,7 +55,7 @@ class ReclaimRights:
         self._demand = {name: amount for name, amount in reclaimer.demand.items() if amount and name in table.shares}
         self.refusal = self._own_refusal(reclaimer)
         """Why the job may not reclaim at all, or None."""
-        pairs = {queue: table.tree.levelled(reclaimer.queue, queue) for queue in victim_queues}
+        pairs = {queue: table.tree.diverging_ancestors(reclaimer.queue, queue) for queue in victim_queues}
         positions = {
             name: _Position(name, table.charges.staying(name), table.deserved(name), table.entitled(name))
             for name in {name for pair in pairs.values() for name in pair}

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.topology.pod_selectors import is_covered
-from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
 class Budgets:
@@ -28,7 +28,7 @@ class Budgets:
             return found
         used = Counter[ObjectKey]()
         for one in victims:
-            budgets = self._budgets_of(one) if one.standing.tenure is Tenure.RUNNING else []
+            budgets = self._budgets_of(one) if one.standing.state is OccupantState.RUNNING else []
             for budget in budgets:
                 used[budget.key] += 1
                 if used[budget.key] > self._allowed(budget):

@@ -24,7 +24,7 @@ DEVICES = "devices"
 KEPT_TABLES = 64
 
 
-class Tenure(IntEnum):
+class OccupantState(IntEnum):
     """How a pod is on its node. The first three can make room, the cheapest first."""
 
     LEAVING = 0
@@ -39,7 +39,7 @@ class Tenure(IntEnum):
 class Standing(NamedTuple):
     """What the right to evict a pod depends on. Many pods have the same."""
 
-    tenure: Tenure
+    state: OccupantState
     queue: str
     priority: int
     is_preemptible: bool
@@ -55,7 +55,7 @@ class Occupant:
         self.pod, self.node = pod, node
         self.job = job = cluster.jobs.job_of(pod)
         self.standing = Standing(
-            _tenure(cluster, pod),
+            _state_of(cluster, pod),
             job.queue,
             job.priority,
             job.is_preemptible,
@@ -71,12 +71,12 @@ class Occupant:
     @property
     def is_leaving(self) -> bool:
         """Whether it goes in any case."""
-        return self.standing.tenure is Tenure.LEAVING
+        return self.standing.state is OccupantState.LEAVING
 
     @property
     def is_placed_member(self) -> bool:
         """Whether it counts towards the minimum of a group."""
-        return self.is_grouped and self.standing.tenure >= Tenure.RUNNING
+        return self.is_grouped and self.standing.state >= OccupantState.RUNNING
 
     @property
     def claims(self) -> list[ResourceClaim]:
@@ -146,7 +146,7 @@ class Occupants:
         """Return those of the pods that take room on a known node."""
         return [one for pod in pods if (one := self.by_uid.get(pod.metadata.uid)) is not None]
 
-    def has_fellows(self, one: Occupant) -> bool:
+    def has_other_members(self, one: Occupant) -> bool:
         """Whether other members of its job are placed too."""
         return one.is_grouped and sum(map(len, self.groups.get(one.job.key, {}).values())) > 1
 
@@ -174,7 +174,7 @@ class Occupants:
             table.pop(node, None)
 
     def _group_changed(self, key: JobKey) -> None:
-        """Forget an empty group, and what is cached about the only member of one, since `has_fellows` changes."""
+        """Forget an empty group, and what is cached about the only member of one, since `has_other_members` changes."""
         leaves = self.groups[key].values()
         size = sum(map(len, leaves))
         if not size:
@@ -205,13 +205,13 @@ def _is_infrastructure(pod: Pod) -> bool:
     return is_agent or is_system_pod(pod)
 
 
-def _tenure(cluster: Cluster, pod: Pod) -> Tenure:
+def _state_of(cluster: Cluster, pod: Pod) -> OccupantState:
     meta = pod.metadata
     if meta.deletion_timestamp or cluster.placements.is_victim(meta.uid):
-        return Tenure.LEAVING
+        return OccupantState.LEAVING
     # Anyone can name a Node as the owner of a pod, but a pod with this annotation cannot be scheduled.
     if pod.spec.scheduler_name not in cluster.scheduler_names or MIRROR in meta.annotations:
-        return Tenure.FOREIGN
+        return OccupantState.FOREIGN
     if pod.spec.node_name:
-        return Tenure.RUNNING
-    return Tenure.BINDING if cluster.placements.is_committed(pod.key) else Tenure.NOMINATED
+        return OccupantState.RUNNING
+    return OccupantState.BINDING if cluster.placements.is_committed(pod.key) else OccupantState.NOMINATED

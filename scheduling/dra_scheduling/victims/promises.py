@@ -10,7 +10,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
-from dra_scheduling.victims.occupants import Occupant, Tenure
+from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.victim_search import Victims
 
 LONGEST_GRACE_SECONDS = 365 * 86_400
@@ -27,7 +27,7 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
 
     A victim is listed by the first member on its node, and by the first of all if there is none.
     """
-    pods = [one for one in found.pods if one.standing.tenure is not Tenure.NOMINATED]
+    pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
     expires = time_of(until)
     first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
     parts: list[list[Occupant]] = [[] for _ in found.assignments]

@@ -9,7 +9,7 @@ from dra_scheduling.model.bindrequests import RECLAIM
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
-from dra_scheduling.victims.occupants import Occupant, Occupants, Standing, Tenure
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.units import FREE, Unit, occupants_of, units_of
@@ -24,7 +24,7 @@ class Reclaim(Rights):
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
         table, demand = cluster.shares.current(), cluster.charges.demand(preemptor.pods[: preemptor.count])
-        queues = {one.queue for one in occupants.standings if one.tenure is not Tenure.FOREIGN} - {job.queue}
+        queues = {one.queue for one in occupants.standings if one.state is not OccupantState.FOREIGN} - {job.queue}
         reclaimer = Reclaimer(queue=job.queue, demand=demand, is_preemptible=job.is_preemptible, released=released)
         self._table, self._reclaimer = table, reclaimer
         self._rights = ReclaimRights(table, reclaimer, frozenset(queues))

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from dra_scheduling.model.bindrequests import CONSOLIDATE, PREEMPT
-from dra_scheduling.victims.occupants import Occupants, Standing, Tenure
+from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.units import FREE, Tier, Unit
 
@@ -56,15 +56,15 @@ class Rights:
         return INFRASTRUCTURE if standing.is_infrastructure else ""
 
     def _verdict(self, standing: Standing) -> Tier | str:
-        tenure = standing.tenure
-        if tenure is Tenure.LEAVING:
+        state = standing.state
+        if state is OccupantState.LEAVING:
             return FREE
-        if tenure is Tenure.FOREIGN:
+        if state is OccupantState.FOREIGN:
             return FOREIGN
         rank = self._exemption(standing) or self._queue_rank(standing)
         if isinstance(rank, str):
             return rank
-        return BEING_BOUND if tenure is Tenure.BINDING else Tier(tenure, rank, standing.priority)
+        return BEING_BOUND if state is OccupantState.BINDING else Tier(state, rank, standing.priority)
 
 
 class Preempt(Rights):
@@ -74,7 +74,7 @@ class Preempt(Rights):
     title = "preemption"
 
     def _queue_rank(self, standing: Standing) -> int | str:
-        if self._cluster.queues and standing.queue != self._job.queue and standing.tenure is not Tenure.FOREIGN:
+        if self._cluster.queues and standing.queue != self._job.queue and standing.state is not OccupantState.FOREIGN:
             return "of other queues"
         return self._by_priority(standing)
 
@@ -109,4 +109,4 @@ class Consolidate(Rights):
     def _queue_rank(self, standing: Standing) -> int | str:
         if standing.priority > self._job.priority:
             return "of higher priority"
-        return "nominated" if standing.tenure is Tenure.NOMINATED else 0
+        return "nominated" if standing.state is OccupantState.NOMINATED else 0

@@ -6,18 +6,18 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey, MemberGroup
-from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
 class Tier(NamedTuple):
     """Any number of victims of a lower tier are preferred to one of a higher tier."""
 
-    tenure: Tenure
+    state: OccupantState
     queue_rank: int = 0
     priority: int = 0
 
 
-FREE = Tier(Tenure.LEAVING)
+FREE = Tier(OccupantState.LEAVING)
 
 
 class Cost(NamedTuple):
@@ -88,7 +88,7 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
     groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
     for one, tier in candidates:
         is_single = (
-            one.job.disruption is DisruptionMode.SINGLE if tier.tenure is Tenure.RUNNING else not one.job.is_gang
+            one.job.disruption is DisruptionMode.SINGLE if tier.state is OccupantState.RUNNING else not one.job.is_gang
         )
         if tier == FREE or not one.is_grouped or is_single:
             units.append(Unit((one,), tier))
@@ -102,13 +102,13 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
 def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:
     """Yield the youngest candidates as surplus for as long as the minimum holds, and the whole job for the others."""
     job = candidates[0].job
-    if tier.tenure is Tenure.NOMINATED:
+    if tier.state is OccupantState.NOMINATED:
         members = occupants.of(occupants.cluster.jobs.members(job))
-        yield Unit(_in_order(one for one in members if one.standing.tenure is Tenure.NOMINATED), tier)
+        yield Unit(_in_order(one for one in members if one.standing.state is OccupantState.NOMINATED), tier)
         return
     leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
-    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_fellows(candidates[0])
+    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(candidates[0])
     for one in reversed(_in_order(candidates)) if has_surplus and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
         if one in gone or broken is job.root:

@@ -13,7 +13,7 @@ from dra_scheduling.model.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.victims.bounds import RoomBound
-from dra_scheduling.victims.occupants import Occupant, Occupants, Tenure
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
 from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
@@ -159,7 +159,7 @@ class Candidates:
         tier = min([self._tiers[one.standing] for one in pods], default=FREE)
         if tier == FREE:
             return Cost()
-        jobs = max(count - sum(map(self._occupants.has_fellows, pods)), 0)
+        jobs = max(count - sum(map(self._occupants.has_other_members, pods)), 0)
         priorities = sum(sorted([one.standing.priority for one in pods])[:count])
         return Cost(0, tier, count, jobs, priorities, -sorted([one.started for one in pods])[-count])
 
@@ -216,7 +216,7 @@ class Candidates:
 
     def _min_runtime(self, unit: Unit) -> str:
         job, queues = unit.job, self._cluster.queues
-        if not queues or unit.is_surplus or unit.tier.tenure is not Tenure.RUNNING or self._preemptor.is_system:
+        if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._preemptor.is_system:
             return ""
         seconds = queues.min_runtime(self._preemptor.job.queue, job.queue)
         if not seconds:

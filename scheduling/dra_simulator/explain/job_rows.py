@@ -5,7 +5,7 @@ from itertools import islice
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import by_steps, fellows_of
+from dra_scheduling.cycle.allocate import by_steps, other_members
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -53,7 +53,7 @@ def explain_job(cluster: Cluster, pod: Pod, settings: EvictionSettings, now: flo
     is_ranked = cluster.queues or cluster.jobs.group_of(pod) or job.priority > placements.lowest_priority
     if not is_ranked or pod.spec.scheduler_name not in cluster.scheduler_names:
         return None
-    pods = (pod, *fellows_of(cluster, pod)) if cluster.is_pending(pod) else ()
+    pods = (pod, *other_members(cluster, pod)) if cluster.is_pending(pod) else ()
     tried = _tried(cluster, pods) if pods else JobPlacement()
     awaited = _promises(cluster, pod)
     search = SearchResult(message=awaited) if awaited else _search(cluster, tried, settings, now)
@@ -89,7 +89,7 @@ def _promises(cluster: Cluster, pod: Pod) -> str:
     own = placements.promise_of(pod.metadata.uid)
     if own is None or own.assignment.promise is None:
         return ""
-    held = filter(None, (placements.promise_of(one.metadata.uid) for one in (pod, *fellows_of(cluster, pod))))
+    held = filter(None, (placements.promise_of(one.metadata.uid) for one in (pod, *other_members(cluster, pod))))
     victims = (victim for one in held if one.assignment.promise for victim in one.assignment.promise.victims)
     left = in_short(sorted(str(one.key) for one in victims if placements.takes_room(one.uid)), SHOWN)
     terms = own.assignment.promise

@@ -17,7 +17,14 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import StaleGang
-from dra_scheduling.cycle.group_reports import INCOMPLETE, SCHEDULED, PASSING_REASONS, GroupReport, kubernetes_conditions, pod_group_status
+from dra_scheduling.cycle.group_reports import (
+    INCOMPLETE,
+    PASSING_REASONS,
+    SCHEDULED,
+    GroupReport,
+    kubernetes_conditions,
+    pod_group_status,
+)
 from dra_scheduling.jobs.job import POD_GROUP, JobKey
 from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.conditions import Condition
