@@ -15,10 +15,12 @@ all:
   - TestDRA/all/NoScheduleWithV1beta2Rule
   - TestDRA/all/OptionalNodeOperations
   - TestDRA/all/PartitionableDevices
+  - TestDRA/all/PodGroup
   - TestDRA/all/PrioritizedList
   - TestDRA/all/PrioritizedListScoring
   - TestDRA/all/ShareResourceClaimSequentially
   - TestDRA/all/UsesAllResources
+  - TestDRA/all/WorkloadResourceClaims
   - TestDRA/default/FilterTimeout
   - TestDRA/default/NoScheduleWithSlices
   - TestDRA/default/UsesAllResources
@@ -80,10 +82,6 @@ quick:
 
 # Skipped unless named on the command line. docs/pod-rules.md has the same list.
 decided-otherwise:
-  - reason: Gangs and claims of PodGroups are not offered yet.
-    tests:
-      - TestDRA/all/PodGroup
-      - TestDRA/all/WorkloadResourceClaims
   - reason: There is no filterTimeout. The search for devices is limited by steps, not by time.
     tests:
       - TestDRA/all/FilterTimeout/enabled
