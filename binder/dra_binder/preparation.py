@@ -11,7 +11,6 @@ import msgspec
 from dra_binder.allocations import has_binding_conditions, is_reserved_for, is_same_allocation
 from dra_binder.ports import View, WaitCause
 from dra_binder.stops import GiveUp
-from dra_scheduling.basics import reasons
 from dra_scheduling.model.claims import (
     DeviceCondition,
     DeviceRequestAllocationResult,
@@ -136,7 +135,8 @@ def _conditions(claim: ResourceClaim, result: DeviceRequestAllocationResult) -> 
 
 def in_short(lines: Sequence[str]) -> str:
     """Return the first few lines as one, with the number of the others."""
-    return reasons.in_short(lines, MOST_NAMED, "; ")
+    rest = len(lines) - MOST_NAMED
+    return "; ".join(lines[:MOST_NAMED]) + (f"; and {rest} more" if rest > 0 else "")
 
 
 def seconds_between(start: str, end: str) -> float:
