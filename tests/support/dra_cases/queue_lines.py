@@ -18,11 +18,12 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.queue_tables import queue
 from dra_cases.recount import assert_charges
-from dra_cases.victim_worlds import NOW, OWNER, VictimWorld
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.bindrequests import BindRequest
@@ -32,6 +33,7 @@ from dra_scheduling.model.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.wire import read, write, write_value
 
+OWNER = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "controller": True}
 JOB = re.compile(r"([a-z]+)(\d+)(?:-(\d+))?=([\d.]+)([^@ ]*)(?:@([\d,]+))?")
 WORD = re.compile(r"([a-z!^])(-?[\d.]*)")
 TENTHS = 10
