@@ -73,7 +73,7 @@ def _fields(name: str, said: Json, now: float) -> Json:
         found["status"] = {"phase": "Running", "startTime": time_of(now - said.get("started", 1000)), **READY}
     if said.get("moves"):
         # A kind that has no controller on a real server.
-        first = said.get("replaces", name)
+        first = str(said.get("replaces", name))
         owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": first, "uid": f"owner-{first}", "controller": True}
         found["metadata"] = {"ownerReferences": [owner]}
     if "grace" in said:

@@ -120,7 +120,12 @@ class QueueLine(VictimWorld):
             said = self._pods[pod] = {
                 "group": f"{name}/{'uv'[2 * index // count]}" if halves else name,
                 "priority": int(words.get("p", 50)),
-                "metadata": {"creationTimestamp": born, "ownerReferences": [{**OWNER, "name": name, "uid": name}]},
+                "metadata": {
+                    "creationTimestamp": born,
+                    "ownerReferences": [
+                        {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": name, "controller": True}
+                    ],
+                },
                 **self._asking(size),
                 **({"cpu": words["c"]} if "c" in words else {}),
             }
