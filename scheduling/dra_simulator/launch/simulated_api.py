@@ -4,7 +4,7 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from dra_binder.allocations import released, reserved
+from dra_binder.allocations import consumer_keys, released, reserved
 from dra_binder.plan import Plan, make_plan, special_claim, special_names
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
@@ -28,6 +28,8 @@ class SimulatedApi:
         self.cluster = scheduler.cluster
         self.time = time
         self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
+        self._held: dict[str, set[ObjectKey]] = {}
+        """By pod UID, the claims that have named it as their consumer or owner."""
 
     def get(self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object of that name."""
@@ -40,6 +42,8 @@ class SimulatedApi:
     def put(self, value: KubernetesObject) -> None:
         """Create or replace an object."""
         self.objects[type(value), key_of(value)] = value
+        for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
+            self._held.setdefault(uid, set()).add(key_of(value))
         self._scheduler.observe(ObjectChanged(value), self.time)
 
     def remove(self, value: KubernetesObject) -> None:
@@ -118,8 +122,8 @@ class SimulatedApi:
         self.put(successor)
 
     def claims_of(self, pod: Pod) -> list[ResourceClaim]:
-        """Return the pod's claims, the special claim included."""
-        keys = (*claim_keys(pod).values(), *(one.key for one in self.cluster.claims.special_claims_of(pod)))
+        """Return the claims that the pod names, and those that name the pod."""
+        keys = (*claim_keys(pod).values(), *sorted(self._held.get(pod.metadata.uid, ())))
         return [claim for key in dict.fromkeys(keys) if (claim := self.get(ResourceClaim, key))]
 
     def _renewed(self, value: T) -> T:
