@@ -217,6 +217,7 @@ class Cluster:
             self.claims,
             self.placements,
             self.inventory,
+            self.volumes,
         )
         found = Statement(parts)
         if not self.journal.is_open:

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.cluster.successors import claim_for_successor, successor_of
+from dra_scheduling.cluster.successors import claim_for_successor, owned_by_successor, successor_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -30,6 +30,7 @@ from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nomine
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Assignment, Promise
@@ -39,6 +40,7 @@ from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.planned_placements import PlannedPlacement
 from dra_scheduling.topology.cluster_topology import ClusterTopology
+from dra_scheduling.volumes.volume_book import VolumeBook
 
 EVICTED_AT = "9999-12-31T23:59:59Z"
 """The deletion timestamp of a pod that a statement evicts: no deadline of its has passed."""
@@ -67,6 +69,7 @@ class StatementParts(NamedTuple):
     claims: ClaimBook
     placements: Commitments
     inventory: Inventory
+    volumes: VolumeBook
 
 
 class Checkpoint(NamedTuple):
@@ -159,6 +162,12 @@ class Statement:
             if (fresh := claim_for_successor(claim, pod)) is not None:
                 self._journal.note(partial(self._claims.apply, claim))
                 self._claims.apply(fresh)
+        volumes = self._parts.volumes
+        volumes.recreate_ephemeral(pod)
+        for pvc in filter(None, (volumes.claims.get(entry.key) for entry in volume_claims(pod))):
+            if (metadata := owned_by_successor(pvc.metadata, pod)) is not None:
+                self._journal.note(partial(volumes.set_object, PersistentVolumeClaim, pvc.key, pvc))
+                volumes.set_object(PersistentVolumeClaim, pvc.key, msgspec.structs.replace(pvc, metadata=metadata))
         self._put_pod(successor, None)
         return successor
 

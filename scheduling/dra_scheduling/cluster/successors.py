@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodStatus
 
@@ -19,8 +20,13 @@ def successor_of(pod: Pod) -> Pod:
 
 def claim_for_successor(claim: ResourceClaim, pod: Pod) -> ResourceClaim | None:
     """Return the claim as it is made for the pod's successor; None if it was not made for the pod."""
-    owner = claim.metadata.controller
+    metadata = owned_by_successor(claim.metadata, pod)
+    return None if metadata is None else ResourceClaim(metadata=metadata, spec=claim.spec)
+
+
+def owned_by_successor(metadata: ObjectMeta, pod: Pod) -> ObjectMeta | None:
+    """Return the metadata with the pod's successor as its owner; None if the pod does not own the object."""
+    owner = metadata.controller
     if owner is None or owner.uid != pod.metadata.uid:
         return None
-    metadata = replace(claim.metadata, owner_references=(replace(owner, uid=owner.uid + SUFFIX),))
-    return ResourceClaim(metadata=metadata, spec=claim.spec)
+    return replace(metadata, owner_references=(replace(owner, uid=owner.uid + SUFFIX),))

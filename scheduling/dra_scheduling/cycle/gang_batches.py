@@ -41,12 +41,13 @@ def with_whole_gangs(
 def node_holds(
     cluster: Cluster, planned: Iterable[Pod], not_before: Mapping[str, float], now: float
 ) -> dict[str, NodeHold]:
-    """Return the ready nodes of gangs below their minimum that have a node in flight, or one that has just come up."""
+    """Return the ready nodes of gangs below a minimum that have a node in flight, or one that has just come up."""
     holds: dict[str, NodeHold] = {}
     for job in sorted(gangs_of(cluster, planned), key=lambda job: job.rank) if any(cluster.jobs) else ():
         members = pending_members(cluster, job)
         is_waiting = any(not_before.get(pod.metadata.uid, 0.0) > now or keeper_of(cluster, pod) for pod in members)
-        if not is_waiting or job.root.is_satisfied(cluster.jobs.counts(job)):
+        leaves = {cluster.jobs.leaf_of(job, pod) for pod in members}
+        if not is_waiting or job.root.is_satisfied_above(leaves, cluster.jobs.counts(job)):
             continue
         for claim, state in (one for pod in members for one in cluster.nodes_made_for(pod)):
             if state.node.name not in holds and not state.node.is_being_set_up:

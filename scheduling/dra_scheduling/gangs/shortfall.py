@@ -101,6 +101,11 @@ class NextStep:
         self._anchors: dict[str, set[str]] = {}
         self._levels: dict[str, Levels] = {}
 
+    @property
+    def size(self) -> int:
+        """How many pods the step places at least."""
+        return 1 if self._unit is None else self._unit.lacking(self._counts)
+
     def shortfall(self, hints: Mapping[ObjectKey, NodeHints]) -> Shortfall | Refusal:
         """Return what is to be placed, or what the job has to wait for."""
         cluster, job, self.hints = self._cluster, self.job, hints

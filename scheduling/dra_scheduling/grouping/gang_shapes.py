@@ -22,6 +22,7 @@ from dra_scheduling.model.workload_specs import (
 
 MOST_SUBGROUPS = 10_000
 MOST_DIGITS = 9
+LWS_SIZE = "leaderworkerset.sigs.k8s.io/size"
 RAY_HEAD = "headgroup"
 GROVE_TOPOLOGY = "grove.io/topology-name"
 
@@ -102,9 +103,10 @@ def _replicated_job(job: WorkloadPart, terms: OwnerTerms) -> Iterator[SubGroup]:
 def _ray_cluster(given: ShapeInput) -> GangShape:
     spec = given.workload.spec
     groups = [SubGroup(RAY_HEAD, "", 1, topology_constraint=_constraint(spec.head_group_spec.template, given.terms))]
+    # With `replicas` as the minimum of a cluster that runs, a scale-up that does not fit would make it stale.
+    may_scale = spec.enable_in_tree_autoscaling or any(pod.spec.node_name for pod in given.pods)
     for one in spec.worker_group_specs:
-        # The autoscaler writes `replicas`: as a minimum, a scale-up that does not fit would make the cluster stale.
-        replicas = one.min_replicas or (0 if spec.enable_in_tree_autoscaling else one.replicas or 0)
+        replicas = one.min_replicas or (0 if may_scale else one.replicas or 0)
         minimum = 0 if one.suspend else replicas * one.num_of_hosts
         constraint = _constraint(one.template, given.terms)
         groups.append(SubGroup(subgroup_name(one.group_name), "", minimum, topology_constraint=constraint))
@@ -155,6 +157,9 @@ def _pytorch_job(given: ShapeInput) -> GangShape:
 def _leader_worker_set(given: ShapeInput) -> GangShape:
     spec = given.workload.spec
     group, leader = spec.leader_worker_template, SubGroup(LEADER, min_member=1)
+    # During a rolling update to a larger size, all old replicas would go stale at once by the size in the spec.
+    sizes = (_number(pod.metadata.annotations.get(LWS_SIZE, ""), LWS_SIZE, group.size) for pod in given.pods)
+    group = msgspec.structs.replace(group, size=max(sizes, default=group.size))
     # Workers count once they exist, not once the leader has a node: one that is slow to get ready would go stale.
     has_workers = any(pod.metadata.labels.get(LWS_WORKER) != "0" for pod in given.pods)
     if group.size <= 1 or (spec.startup_policy == "LeaderReady" and not has_workers):

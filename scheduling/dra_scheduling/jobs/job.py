@@ -1,6 +1,6 @@
 """The one inner form of a job. A lone pod is a job with a minimum of 1."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from enum import Enum
 from typing import NamedTuple
 
@@ -68,6 +68,11 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
         if not self.children:
             return max(self.minimum - counts.get(self.name, 0), 0)
         return sum(sorted(child.lacking(counts) for child in self.children)[: self.minimum])
+
+    def is_satisfied_above(self, leaves: Container[str], counts: Mapping[str, int]) -> bool:
+        """Whether these leaves and all groups above them have their minimum, be they optional or not."""
+        above = (group for group in self.walk() if any(leaf.name in leaves for leaf in group.leaves()))
+        return all(group.is_satisfied(counts) for group in above)
 
     def is_satisfied(self, counts: Mapping[str, int]) -> bool:
         """Whether the minimum is met, given the number of pods by name of leaf."""

@@ -10,6 +10,7 @@ from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -67,11 +68,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def next_step(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
-    """Return the pending members that are decided together: all below the minimum, and above it the first."""
+    """Return the pending members that are decided together: those of a minimum, else the first alone."""
     if len(pods) == 1:
         return pods
     job = cluster.jobs.job_of(pods[0])
-    return pods[:1] if job.root.is_satisfied(cluster.jobs.counts(job)) else pods
+    return NextStep(cluster, job, pods).pods
 
 
 def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preemptor | None:
@@ -88,7 +89,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preempto
         if not isinstance(found, Refusal):
             classes.append(found)
             claims.update(item.claim.key for item in resolved.unallocated)
-    count = max(job.root.lacking(cluster.jobs.counts(job)), 1) if job.is_gang else 1
+    count = NextStep(cluster, job, pods).size if job.is_gang else 1
     if len(classes) < count:
         return None
     local, shares = Counter(one.local or one for one in classes), claims.total() > len(claims)

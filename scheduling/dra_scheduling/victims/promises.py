@@ -57,11 +57,11 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
     """Whether the promises of one job have expired, have lost a node or a member, or wait for a pod that stays."""
     job = cluster.jobs.job_of(promises[0].assignment.pod)
     counts = cluster.jobs.counts(job) if job.is_gang else Counter[str]()
-    counts.update(cluster.jobs.leaf_of(job, one.assignment.pod) for one in promises)
+    leaves = Counter(cluster.jobs.leaf_of(job, one.assignment.pod) for one in promises)
     terms = [one.assignment.promise for one in promises if one.assignment.promise]
     awaited = (uid for one in terms for uid in one.awaited if cluster.placements.takes_room(uid))
     return (
-        not job.root.is_satisfied(counts)
+        not job.root.is_satisfied_above(leaves, counts + leaves)
         or any(one.assignment.node not in cluster.nodes for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
         or not all(is_leaving(cluster, uid) for uid in awaited)

@@ -7,11 +7,14 @@ import pytest
 import yaml
 
 from dra_builders.shorthand import Json
-from dra_scheduling.grouping.gang_shapes import SHAPES
+from dra_scheduling.grouping.gang_shapes import LWS_SIZE, SHAPES, ShapeInput
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.jobs.owner_kinds import OWNER_KINDS, GroupedBy
+from dra_scheduling.jobs.owner_terms import NO_TERMS
 from dra_scheduling.model.podgroups import PodGroup
-from dra_scheduling.wire import write_value
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_specs import CustomWorkload
+from dra_scheduling.wire import read_as, write_value
 from dra_simulator.check.group_objects import cluster_of_jobs
 from dra_simulator.complete import complete
 from dra_simulator.load import Loaded, Manifest
@@ -46,3 +49,19 @@ def test_a_workload_gets_its_groups(case: Json) -> None:
 
 def test_every_kind_whose_pods_wait_has_a_shape() -> None:
     assert set(SHAPES) == {one.kind for one in OWNER_KINDS if one.grouped_by is GroupedBy.SPEC}
+
+
+@pytest.mark.parametrize(
+    ("kind", "spec", "minimums"),
+    [
+        ("LeaderWorkerSet", {"leaderWorkerTemplate": {"size": 8}}, [1, 1]),
+        ("RayCluster", {"workerGroupSpecs": [{"groupName": "w", "replicas": 8}]}, [1, 0]),
+    ],
+)
+def test_a_scale_up_does_not_put_running_pods_below_their_minimum(kind: str, spec: Json, minimums: list[int]) -> None:
+    workload = read_as(CustomWorkload, {"apiVersion": "v1", "kind": kind, "metadata": {"name": "w"}, "spec": spec})
+    pod = read_as(Pod, {"metadata": {"name": "p", "annotations": {LWS_SIZE: "2"}}, "spec": {"nodeName": "n"}})
+
+    found = SHAPES[kind](ShapeInput(workload, NO_TERMS, [pod]))
+
+    assert [one.min_member for one in found.subgroups] == minimums

@@ -172,3 +172,9 @@
   nodes: {a: {gpus: 3}}
   pods: {l1: {runs: a, gpus: 2}, l2: {runs: a, gpus: 1}, h: *gpu}
   victims: [l2]
+- name: a subgroup that starts after the minimum preempts as a whole
+  nodes: {a: {cpu: 3}}
+  groups: {g: {minGroups: 1, subgroups: {first: {min: 1}, later: {min: 2}}}}
+  pods: {l1: {runs: a}, l2: {runs: a}, f: {runs: a, group: g/first}, h: &later {group: g/later, priority: 9}, i: *later}
+  victims: [l1, l2]
+  placed: [h, i]

@@ -47,3 +47,11 @@
   groups: {g: {min: 2, queue: p}}
   pods: {l1: &moved {runs: a, gpus: 1, group: g, moves: true}, l2: {<<: *moved, runs: b}, h: {gpus: 2, queue: p}}
   victims: [l1, l2]
+- name: a moved pod gets a new ephemeral volume
+  nodes: {a: {gpus: 2, labels: {zone: z1}}, b: {gpus: 2, labels: {zone: z2}}}
+  quotas: {p: 4}
+  storageClasses: {std: {}}
+  pvs: {v: {claim: l-tmp, at: {zone: z2}, spec: {claimRef: {uid: uid-l-tmp}}}}
+  pvcs: {l-tmp: {pv: v, of: l}}
+  pods: {bare: *p, l: {<<: *p, runs: b, moves: true, volumes: [{scratch: tmp}]}, h: {gpus: 2, queue: p}}
+  victims: [l]

@@ -175,3 +175,17 @@ def test_a_search_that_runs_out_of_steps_goes_on_where_it_stopped_also_from_a_sn
     world.scheduler = Scheduler(settings, objects=objects, state=world.scheduler.state)
     world.run(1)
     assert world.victims == ["x-n29"]
+
+
+def test_an_optional_subgroup_that_loses_a_member_loses_its_promises() -> None:
+    group = {"minGroups": 1, "subgroups": {"first": {"min": 1}, "later": {"min": 2}}}
+    later = {"group": "g/later", "priority": 9}
+    pods = {"l": {"runs": "a", "cpu": 2}, "f": {"runs": "a", "group": "g/first"}, "h": later, "i": later}
+    world = VictimWorld(objects_of({"nodes": {"a": {"cpu": 3}}, "groups": {"g": group}, "pods": pods}))
+    world.run()
+    assert sorted(world.requests) == ["h", "i"]
+
+    world.remove(Pod, "i")
+    world.run(2)
+
+    assert "h" not in world.requests

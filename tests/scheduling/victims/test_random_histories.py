@@ -23,10 +23,14 @@ FLAPPING = {"PodGroup", "Queue", "PodDisruptionBudget", "Node"}
 
 def random_world(random: Random) -> Json:
     pods = {}
-    groups = {name: {"min": random.randint(1, 3), "queue": random.choice("pq")} for name in "gk"}
+    subgroups = {name: {"min": random.randint(1, 2)} for name in "xy"}
+    groups = {
+        "g": {"min": random.randint(1, 3), "queue": random.choice("pq")},
+        "k": {"minGroups": random.randint(1, 2), "subgroups": subgroups, "queue": "q"},
+    }
     for number in range(12):
         pod = {"gpus": random.choice([0, 1, 1, 2]), "priority": random.randint(0, number), "queue": random.choice("pq")}
-        extras = [{}, {"moves": True}, {"group": "g"}, {"group": "k"}, {"budget": "b"}]
+        extras: list[Json] = [{}, {"moves": True}, {"group": "g"}, {"group": "k/x"}, {"group": "k/y"}, {"budget": "b"}]
         pods[f"p{number}"] = pod | random.choice(extras)
     quotas = {name: {"quota": random.randint(0, 3), "limit": random.choice([-1, 3])} for name in "pq"}
     return {
