@@ -54,7 +54,7 @@ def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
     for job in range(8):
         size, queue = random.choice((1, 1, 2, 3)), random.choice("pqr")
         pod = {"gpus": random.randint(1, 3), "priority": random.randint(0, 2), "group": f"g{job}"}
-        members = {f"g{job}-{number}": {**pod, "moves": True, "replaces": job} for number in range(size)}
+        members = {f"g{job}-{number}": {**pod, "moves": True, "replaces": f"g{job}"} for number in range(size)}
         pods |= members
         world.put(
             *objects_of({"groups": {f"g{job}": {"min": random.randint(1, size), "queue": queue}}, "pods": members})
