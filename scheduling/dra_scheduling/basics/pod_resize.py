@@ -89,8 +89,13 @@ def _held(pod: Pod, of_claims: Claims, defaults: Amounts) -> Resources:
 def _defaults_when_placed(pod: Pod, requests: Resources) -> Amounts:
     if not pod_level_requests(pod):
         return SCORING_DEFAULTS
-    # With pod-level requests, kube-scheduler fills in only what is requested nowhere in the pod.
-    named = requests.amounts.keys() | taken_by_containers(pod, container_requests)
+    # With pod-level requests, kube-scheduler fills in only what is named nowhere in the pod, not even with zero.
+    named = {
+        *requests.amounts,
+        *taken_by_containers(pod, container_requests),
+        *pod_level_requests(pod),
+        *pod.spec.overhead,
+    }
     return {name: amount for name, amount in SCORING_DEFAULTS.items() if name not in named}
 
 

@@ -91,6 +91,8 @@ def migrated_access(volume: PersistentVolume, plugin: MigratedPlugin) -> Access:
     # A key that is only required to exist, or not to, keeps its name.
     names = {one.key: names[one.key] for one in expressions if one.values and one.key in names}
     added = (one_of(plugin.zone_key, labelled[zone]),) if zone in labelled and zone not in names else ()
+    if access is None and not added:
+        return None
     return tuple(
         NodeSelectorTerm((*(replace(one, key=names.get(one.key, one.key)) for one in term.match_expressions), *added))
         for term in access or (NodeSelectorTerm(),)

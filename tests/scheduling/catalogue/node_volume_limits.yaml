@@ -85,8 +85,9 @@ cases:
   - {csiNodes: {a: {limits: {csi: 9}}}, wakes: true, fits: [a]}
 - line: 212
   name: the end of a pod with volumes wakes
+  decidedOtherwise: The end of any placed pod wakes. Attachments count as room, so that preemption can free them.
   pods: {p: {runs: a, volumes: [d, e]}, plain: {runs: a}, pending: {scheduler: other, volumes: [d]}}
   then:
   - {pods: {pending: null}, wakes: false}
-  - {pods: {plain: null}, wakes: false}
+  - {pods: {plain: null}, wakes: true}
   - {pods: {p: null}, wakes: true, fits: [a]}

@@ -48,3 +48,10 @@ cases:
   plugin: NodeResourcesFit
   pod: {cpu: 3, memory: 5Gi, spec: {resources: {requests: {cpu: 4, memory: 8Gi}}}}
   scores: {a: 37, b: 50}
+- name: beside pod-level requests, an overhead of zero replaces the default
+  nodes: {a: {cpu: 4, memory: 1000Mi}, b: {cpu: 4, memory: 1000Mi}}
+  pods:
+    x: {runs: a, cpu: null, memory: null, spec: {resources: {requests: {cpu: 2}}, overhead: {memory: 0}}}
+    z: {runs: b, cpu: null, memory: null, spec: {resources: {requests: {cpu: 2}}}}
+  pod: *nothing
+  scores: {a: 75, b: 65}

@@ -284,3 +284,17 @@ cases:
       spec: {nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: Exists}]}]}}}
   fits: [a, b, x]
   then: [{pvs: {v: {labels: {zone: z1}}}, fits: [b, x]}]
+- name: a term of only matchFields admits migrated nodes too
+  csiNodes: {a: {migrated: kubernetes.io/gce-pd}}
+  pvcs: {c: {pv: v}}
+  pvs:
+    v:
+      claim: c
+      source: {gcePersistentDisk: {pdName: d}}
+      spec:
+        nodeAffinity:
+          required:
+            nodeSelectorTerms:
+            - matchFields: [{key: metadata.name, operator: NotIn, values: [other]}]
+            - matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [z2]}]
+  fits: [a, b, x]
