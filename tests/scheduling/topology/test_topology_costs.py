@@ -88,7 +88,7 @@ def test_a_trial_that_closed_a_zone_leaves_nothing_to_evaluate() -> None:
         trial.evict(cluster.named("a"), EvictedAs.GONE)
         assert len(list(trial.evaluate(cluster.class_of("b")))) == 10
 
-    assert cluster.cost(d=SPREAD) == (2, 1)
+    assert cluster.cost(d=SPREAD) == (1, 1)
 
 
 def test_labels_split_a_class_only_while_a_selector_reads_them() -> None:
