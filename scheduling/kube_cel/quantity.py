@@ -41,10 +41,12 @@ class Quantity:
     A plain class, because msgspec hands unknown types to `dec_hook` and would read a struct or dataclass as an object.
     """
 
-    __slots__ = ("family", "nano")
+    __slots__ = ("_text", "family", "nano")
 
     family: Family
     nano: int
+    _text: str
+    """Set when it is first asked for. Equal requests of many pods are one object, which every class key prints."""
 
     def __init__(self, nano: int, family: Family = Family.DECIMAL) -> None:
         object.__setattr__(self, "nano", nano)
@@ -128,6 +130,11 @@ class Quantity:
 
     def __str__(self) -> str:
         """Return the canonical text, which parses back to an equal quantity of the same family where that is exact."""
+        if not hasattr(self, "_text"):
+            object.__setattr__(self, "_text", self._canonical_text())
+        return self._text
+
+    def _canonical_text(self) -> str:
         if self.nano == 0:
             return "0"
         if self.family is Family.BINARY and self.is_integer() and abs(self.nano) >= 1024 * NANO_PER_UNIT:

@@ -29,7 +29,7 @@ def allocation(
     for alternative, mask in zip(chosen, picks, strict=True):
         taken |= mask
         for pool, part in board.parts(mask):
-            results += (_result(alternative, pool, number) for number in members(part))
+            results += [_result(alternative, pool, number) for number in members(part)]
     return AllocationResult(
         devices=DeviceAllocationResult(results=tuple(results), config=claim.config_of(chosen)),
         node_selector=_node_selector(taken, board, node),

@@ -104,7 +104,7 @@ def fulfil(query: ClaimQuery, node: NodePlace, pools: PoolIndex, ledger: Ledger)
     board, picks = SearchSpace(reached, ledger), found.picks
     if node_devices is not None:
         kept = _kept_on(board, reached, node_devices)
-        picks = tuple(unpacked(mask, kept) for mask in picks)
+        picks = tuple([unpacked(mask, kept) for mask in picks])
     if ledger.cooldown:
         picks = avoid_cooldown(query, found.choice, picks, board, ledger.cooldown)
     return written(query, found, picks, board, node.name)
@@ -152,10 +152,10 @@ def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: Sea
 def _allocations(
     query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], board: SearchSpace, node: str
 ) -> tuple[AllocationResult, ...]:
-    written, place = [], 0
+    chosen = [query.asks[number][position].alternative for number, position in enumerate(choice)]
+    written, start = [], 0
     for claim in query.claims:
-        places = range(place, place + len(claim.requests))
-        alternatives = [query.asks[number][choice[number]].alternative for number in places]
-        written.append(allocation(claim, alternatives, [picks[number] for number in places], board, node))
-        place += len(claim.requests)
+        end = start + len(claim.requests)
+        written.append(allocation(claim, chosen[start:end], picks[start:end], board, node))
+        start = end
     return tuple(written)

@@ -1,7 +1,8 @@
 """The claims of a pod, prepared once for its class so that many nodes can be evaluated."""
 
 from collections.abc import Hashable, Iterable, Sequence
-from typing import NamedTuple
+
+import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Answer
 from dra_scheduling.allocation.claim_requests import ParsedClaim
@@ -19,7 +20,7 @@ MAX_KEPT_FRAMES = 256
 MAX_KEPT_ANSWERS = 16_384
 
 
-class NodeDevices(NamedTuple):
+class NodeDevices(msgspec.Struct, frozen=True):
     """What a search sees of a node: nodes of one `content` give the same answer, in terms of the devices that count.
 
     `kept` has those of each pool: a device goes by its place among them.
@@ -92,9 +93,12 @@ class ClaimQuery:
 
     def node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
         """Return what a search for this sees of a node, None where that would not say why a pool is not usable."""
-        if any(pool.pool.problem is not None for pool in pools):
-            return None
-        return self._node_devices_of([pool.signature(self.claim_interest, ledger) for pool in pools])
+        signatures: list[PoolSignature] = []
+        for pool in pools:
+            if pool.pool.problem is not None:
+                return None
+            signatures.append(pool.signature(self.claim_interest, ledger))
+        return self._node_devices_of(signatures)
 
     def _node_devices_of(self, signatures: Sequence[PoolSignature]) -> NodeDevices:
         if len(signatures) == 1 and len(self.attributes) <= 1:

@@ -136,7 +136,8 @@ class ParsedClaim(msgspec.Struct, frozen=True, kw_only=True):
     def _class_config(self, chosen: Sequence[Alternative]) -> Iterator[DeviceAllocationConfiguration]:
         users: dict[str, list[Alternative]] = {}
         for alternative in chosen:
-            users.setdefault(alternative.class_name, []).append(alternative)
+            if alternative.class_config:
+                users.setdefault(alternative.class_name, []).append(alternative)
         for using in users.values():
             names = tuple(alternative.name for alternative in using)
             for entry in using[0].class_config:

@@ -104,7 +104,8 @@ def _surplus(scored: Resources, requests: Resources) -> tuple[int, int]:
 
 
 def _is_infeasible(pod: Pod) -> bool:
-    return any(one.type == "PodResizePending" and one.reason == "Infeasible" for one in pod.status.conditions)
+    conditions = pod.status.conditions
+    return bool(conditions) and any(one.type == "PodResizePending" and one.reason == "Infeasible" for one in conditions)
 
 
 def _reported(pod: Pod, of_claims: Claims, defaults: Amounts) -> Sequence[dict[str, int]]:

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from enum import IntFlag, auto
+from typing import Self
 
 import msgspec
 
@@ -43,6 +44,10 @@ class ClusterEvent(IntFlag):
     """A member of a group was bound."""
     CHARGES = auto()
     """A queue is charged less than before."""
+
+    def __or__(self, other: int) -> Self:
+        # Most changes help no pod, and `Flag` takes a microsecond to look up the result.
+        return super().__or__(other) if other else self
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

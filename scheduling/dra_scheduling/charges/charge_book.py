@@ -92,13 +92,11 @@ class ChargeBook:
             return
         self.changes += 1
         estimated.discard(key)
+        self.sums.replace(before, now)
         if before is not None:
-            self.sums.add(before, -1)
             self.releases += _is_release(before, now)
-        if now is not None:
-            self.sums.add(now, 1)
-            if now.demand.least != now.demand.most:
-                estimated.add(key)
+        if now is not None and now.demand.least != now.demand.most:
+            estimated.add(key)
 
 
 def _is_release(before: ChargeEntry, now: ChargeEntry | None) -> bool:

@@ -1,6 +1,5 @@
 """The charges of a cluster's queues, as others read them. Without Queues nothing is kept and all figures are empty."""
 
-from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from dra_scheduling.basics.journal import Journal
@@ -66,8 +65,7 @@ class ClusterCharges:
 
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
-        entries = (entry for entry, _ in self._entries_of(pods))
-        return sum_of(one.demand.expected for one in entries if one.payer.stage is Stage.PENDING)
+        return sum_of(one.demand.expected for one, _ in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
     def is_exact(self, pod: Pod) -> bool:
         """Whether the pod's charge is the same on every host."""
@@ -155,11 +153,11 @@ class ClusterCharges:
         book = self.book()
         if book is None:
             return
-        staying = Counter[ObjectKey]()
+        staying: dict[ObjectKey, int] = {}
         for pod in filter(None, (book.pods.get(one.key) for one in pods)):
             yield pod.own, False
             for key in pod.claims:
-                staying[key] += pod.own.payer.stage <= Stage.PROMISED
+                staying[key] = staying.get(key, 0) + (pod.own.payer.stage <= Stage.PROMISED)
         for key, own in staying.items():
             if claim := book.claims.get(key):
                 users = book.users[key].items()

@@ -106,11 +106,9 @@ class QueueLimits:
     def _set_planned(self, key: tuple[type, ObjectKey], entry: ChargeEntry | None) -> None:
         before = self._planned.pop(key, None)
         self._journal.note(partial(self._set_planned, key, before))
-        if before is not None:
-            self._planned_sums.add(before, -1)
+        self._planned_sums.replace(before, entry)
         if entry is not None:
             self._planned[key] = entry
-            self._planned_sums.add(entry, 1)
 
     def _claims_of(self, book: ChargeBook, pod: PodEntry) -> Iterator[tuple[ObjectKey, ChargeEntry]]:
         for key in pod.claims:
@@ -129,7 +127,10 @@ class QueueLimits:
         return None
 
     def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:
-        payer, claims = pod.own.payer, dict(self._claims_of(book, pod))
+        payer = pod.own.payer
+        if payer.is_preemptible and not self._has_limit(payer.queue):
+            return None
+        claims = dict(self._claims_of(book, pod))
         names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
         undecided = []
         for ceiling in self._ceilings(book, payer, names):
@@ -153,6 +154,10 @@ class QueueLimits:
             return refusal
         message = f"{refusal.message}, counting the pods that wait for new nodes"
         return Refusal(reason=refusal.reason, message=message, wake=refusal.wake | ClusterEvent.SUPPLY)
+
+    def _has_limit(self, leaf: str) -> bool:
+        tree = self._sources.tree
+        return any(one.limit < INFINITE for queue in tree.path(leaf) for one in tree.terms(queue).allowances.values())
 
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None

@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from enum import IntEnum, auto
 from typing import NamedTuple
 
-from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
@@ -75,14 +74,22 @@ class QueueSums:
         for (queue, figure), amounts in self._own.items():
             self._add_above(queue, figure, amounts, 1)
 
-    def add(self, entry: ChargeEntry, sign: int) -> None:
-        """Count an entry, or with a sign of -1 no longer."""
+    def replace(self, before: ChargeEntry | None, now: ChargeEntry | None) -> None:
+        """Count an entry instead of another one. Placing a pod seldom changes what its queue requests."""
+        unchanged = Figure.REQUESTED if before and now and _request_of(before) == _request_of(now) else None
+        if before is not None:
+            self._count(before, -1, unchanged)
+        if now is not None:
+            self._count(now, 1, unchanged)
+
+    def _count(self, entry: ChargeEntry, sign: int, unchanged: Figure | None) -> None:
         (queue, stage, is_preemptible), amounts = entry.payer, entry.demand.expected
         overlaps = stage in {Stage.PROMISED, Stage.LEAVING}
         if overlaps:
             self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)
         for figure in FIGURES[stage]:
-            self._add(queue, figure, amounts, sign)
+            if figure is not unchanged:
+                self._add(queue, figure, amounts, sign)
         if not is_preemptible and stage <= Stage.PROMISED:
             self._add(queue, Figure.NON_PREEMPTIBLE, amounts, sign)
         if overlaps:
@@ -103,12 +110,22 @@ class QueueSums:
             _add_to(self._of_descendants, (ancestor, figure), amounts, sign)
 
 
+def _request_of(entry: ChargeEntry) -> tuple[str, Amounts]:
+    return entry.payer.queue, entry.demand.expected if Figure.REQUESTED in FIGURES[entry.payer.stage] else NO_AMOUNTS
+
+
 def _add_to(sums: _Sums, key: tuple[str, Figure], amounts: Amounts, sign: int) -> None:
-    exchange(sums, key, _added(sums.get(key, NO_AMOUNTS), amounts, sign) or None)
+    if total := _added(sums.get(key, NO_AMOUNTS), amounts, sign):
+        sums[key] = total
+    else:
+        sums.pop(key, None)
 
 
 def _added(left: Amounts, right: Amounts, sign: int) -> Amounts:
     total = dict(left)
     for name, amount in right.items():
-        add_count(total, name, sign * amount)
+        # `add_count`, inlined: this runs for every resource, figure and ancestor of every pod.
+        count = total[name] = total.get(name, 0) + sign * amount
+        if not count:
+            del total[name]
     return total

@@ -84,8 +84,10 @@ def _place(
     evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     first = (hints.only,) if hints.only else hints.nominated
-    own = first or (state.node.name for _, state in cluster.nodes_made_for(pod))
-    best = next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None)
+    own = first or [state.node.name for _, state in cluster.nodes_made_for(pod)]
+    best = (
+        next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None) if own else None
+    )
     if hints.failed and (best is None or best in hints.failed):
         best = least_recently_failed(cluster, ranking.in_order(cluster.changes, evaluator.evaluate), hints.failed)
     best = best or ranking.best(cluster.changes, evaluator.evaluate)
@@ -121,18 +123,15 @@ def assignment_of(
 
 def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePlacement) -> Assignment:
     found = placement.allocated.allocations if placement.allocated is not None else ()
+    extended = _extended(pod, placement, found)
+    if not resolved.claims:
+        return Assignment(pod=pod, node=node, claims=(), claim_keys=(), extended=extended)
     planned = {
         item.claim.key: with_share_ids(allocation, item.claim.metadata.uid)
         for item, allocation in zip(resolved.unallocated, found, strict=False)
     }
     claims, keys = _claim_allocations(resolved, planned)
-    return Assignment(
-        pod=pod,
-        node=node,
-        claims=claims,
-        claim_keys=keys,
-        extended=_extended(pod, placement, found),
-    )
+    return Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
 
 
 def _with_node_resources(cluster: Cluster, assignment: Assignment) -> Assignment:

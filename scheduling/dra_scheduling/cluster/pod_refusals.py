@@ -17,7 +17,8 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
     claims, job = cluster.claims, cluster.jobs.group_of(pod)
     if job is not None and job.fault is not None:
         return job.fault
-    refusal = gate_refusal(pod) or leftover_refusal(pod, claims.special_claims_of(pod))
+    leftovers = claims.special_claims_of(pod)
+    refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
     return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, job)
 
 

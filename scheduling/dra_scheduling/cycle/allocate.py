@@ -66,7 +66,8 @@ def schedule(cluster: Cluster, pods: Iterable[Pod], new_budget: NewBudget = by_s
     steps = 0
     for pod in in_job_order(cluster, pods):
         # A member that the minimum does without has another turn as surplus.
-        while pod.key not in outcomes:
+        key = pod.key
+        while key not in outcomes:
             found, spent = allocate_job(cluster, (pod, *other_members(cluster, pod)), new_budget())
             for outcome in found:
                 outcomes[outcome.pod.key] = outcome

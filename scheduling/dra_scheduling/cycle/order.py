@@ -88,4 +88,6 @@ class JobPositions:
 
 
 def _place(cluster: Cluster, pod: Pod) -> int | None:
-    return next((place_in(claim, pod) for claim, _ in cluster.nodes_made_for(pod)), None)
+    for claim, _ in cluster.nodes_made_for(pod):
+        return place_in(claim, pod)
+    return None

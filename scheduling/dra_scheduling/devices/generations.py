@@ -334,5 +334,8 @@ def _line_up(seen: list[tuple[IndexedSlice, int]], place: NodePlace) -> tuple[Sl
 
 
 def number_of(home: IndexedSlice, name: str) -> int:
-    """Return the number of the device in its slice."""
-    return next(number for number, device in enumerate(home.devices) if device.name == name)
+    """Return the number of the device in its slice. Raises KeyError if it is not there."""
+    for number, device in enumerate(home.devices):
+        if device.name == name:
+            return number
+    raise KeyError(name)

@@ -51,7 +51,7 @@ class Held(msgspec.Struct, frozen=True):
     @property
     def everything(self) -> tuple[DeviceID, ...]:
         """All devices, shared ones too."""
-        return (*self.devices, *(share.device for share in self.shares))
+        return (*self.devices, *(share.device for share in self.shares)) if self.shares else self.devices
 
 
 class TakenDevices:

@@ -157,7 +157,7 @@ class PoolOnNode:
             dedicated, shared = self._held(taken)
             free &= ~dedicated & ~(shared & ~self.shareable)
             charged = shared & self.shareable
-        rooms = {number: self._room(number, taken) for number in members(self.shareable)}
+        rooms = {number: self._room(number, taken) for number in members(self.shareable)} if self.shareable else {}
         profile = self.profile
         if not profile.consumers | profile.sharers:
             return FreeDevices(free=free, rooms=rooms, charged=charged)

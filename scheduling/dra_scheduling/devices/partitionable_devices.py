@@ -19,6 +19,8 @@ NO_COMMON_GROUPS: Mapping[str, frozenset[str]] = MappingProxyType({})
 
 def charge_of(device: Device) -> Charge:
     """Return what the device draws from counters, by counter; amounts of zero are left out."""
+    if not device.consumes_counters:
+        return ()
     drawn: dict[CounterKey, int] = {}
     for consumption in device.consumes_counters:
         for name, counter in consumption.counters.items():

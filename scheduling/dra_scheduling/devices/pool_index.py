@@ -155,10 +155,10 @@ class PoolIndex:
         pool = self._pools.get(device.pool_key)
         if pool is None:
             return NO_NODE
-        home = self._home(device)
-        if home is None or pool.totals:
+        homes = pool.current.homes.get(device.device)
+        if not homes or pool.totals:
             return pool.reach
-        return home.placement(number_of(home, device.device)).reach
+        return homes[0].placement(number_of(homes[0], device.device)).reach
 
     def teach(self, key: PoolKey, ledger: Ledger) -> None:
         """Let the ledger remember what taken devices of the pool draw from its counters, as far as it is published."""

@@ -3,7 +3,9 @@
 from collections.abc import Hashable, Mapping, Sequence
 from functools import lru_cache
 from operator import itemgetter
-from typing import NamedTuple, Protocol
+from typing import Protocol
+
+import msgspec
 
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource
 from dra_scheduling.devices.bits import packed
@@ -73,7 +75,7 @@ class PoolContent:
     __slots__ = ()
 
 
-class PoolSignature(NamedTuple):
+class PoolSignature(msgspec.Struct, frozen=True):
     """A content of the devices that count (`kept`), numbered by their places among them, without the names of values.
 
     `values` are those names, attribute by attribute, in the order of the groups of devices in the content.
@@ -108,13 +110,12 @@ def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDe
 
 def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
     """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
-    verdicts = [pool.verdict(wish) for wish in asking.wishes]
-    available = [pool.available(wish, free_devices) for wish in asking.wishes]
-    kept = _kept(pool, [verdict.usable for verdict in verdicts] if asking.wants_taken else available)
-    answers = tuple(
-        (packed(mask, kept), packed(verdict.usable, kept) if asking.wants_taken else 0, *verdict.numbers)
-        for verdict, mask in zip(verdicts, available, strict=True)
-    )
+    masks = [(pool.verdict(wish), pool.available(wish, free_devices)) for wish in asking.wishes]
+    kept = _kept(pool, asking, masks)
+    answers: list[Hashable] = []
+    for verdict, available in masks:
+        usable = packed(verdict.usable, kept) if asking.wants_taken else 0
+        answers.append((packed(available, kept), usable, verdict.numbers))
     groups, values = [], []
     for source in asking.attributes:
         found = [(packed(mask, kept), value) for value, mask in pool.groups(source).items() if mask & kept]
@@ -122,16 +123,18 @@ def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDev
         groups.append(tuple(mask for mask, _ in found))
         values.append(tuple(value for _, value in found))
     extras = _extras(pool, asking, free_devices)
-    content = _interned_content((pool.key.driver, kept.bit_count(), pool.has_conditions, answers, *groups, *extras))
+    content = _interned_content(
+        (pool.key.driver, kept.bit_count(), pool.has_conditions, tuple(answers), *groups, *extras)
+    )
     return PoolSignature(content, kept, tuple(values))
 
 
-def _kept(pool: SeenPool, masks: Sequence[int]) -> int:
+def _kept(pool: SeenPool, asking: InterestedClaims, masks: Sequence[tuple[SelectorMasks, int]]) -> int:
     if pool.shareable or pool.profile is not NO_PROFILE or pool.width > LARGEST_TO_PACK:
         return (1 << pool.width) - 1
     kept = 0
-    for mask in masks:
-        kept |= mask
+    for verdict, available in masks:
+        kept |= verdict.usable if asking.wants_taken else available
     return kept
 
 

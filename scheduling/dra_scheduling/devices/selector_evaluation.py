@@ -15,6 +15,8 @@ def learn(pool: PoolOnNode, wishes: Sequence[DeviceCriteria], pace: EvaluationBu
 
     Slice by slice, so that the views of its devices serve all expressions. What was found out is kept in any case.
     """
+    if all(map(pool.knows, wishes)):
+        return True
     new = [wish for wish in wishes if not pool.knows(wish)]
     for first in range(0, len(new), WISHES_AT_ONCE):
         some = new[first : first + WISHES_AT_ONCE]

@@ -5,7 +5,8 @@ to 100, or a count that is brought to that over all nodes that take the pod.
 """
 
 from collections.abc import Callable
-from typing import NamedTuple
+
+import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen
 from dra_scheduling.basics.resources import Resources
@@ -20,7 +21,7 @@ MOST = 100
 NOTHING = frozenset[str]()
 
 
-class FeasibleNode(NamedTuple):
+class FeasibleNode(msgspec.Struct, frozen=True):
     """A node that takes the pod: what the pod needs of the node itself, and which devices it would get.
 
     `extended` are its extended resources, served by the node's device plugins or by DRA.
@@ -63,7 +64,7 @@ def later_alternatives(node: FeasibleNode) -> int:
 def devices_left_free(node: FeasibleNode) -> int:
     """Return how many devices that match the pod's requests stay free, of DRA and of device plugins."""
     left = node.chosen.free_left if node.chosen is not None else 0
-    if not node.extended:
+    if node.extended.isdisjoint(node.state.offered):
         return left
     return left + sum(node.state.free[name] - node.need.get(name) for name in node.extended & node.state.offered)
 

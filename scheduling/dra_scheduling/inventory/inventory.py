@@ -236,7 +236,8 @@ class Inventory:
 
     def nominated_to(self, pod: Pod) -> tuple[NodeClaim, ...]:
         """Return the NodeClaims that name the pod, by name: of several all but one have failed or are going."""
-        return tuple(self.claims[name] for name in sorted(self._nominated.get(pod.metadata.uid, ())))
+        names = self._nominated.get(pod.metadata.uid)
+        return tuple(self.claims[name] for name in sorted(names)) if names else ()
 
     def claims_of_node(self, node: Node) -> tuple[str, ...]:
         """Return the names of the NodeClaims that say that they are this node, or its machine."""

@@ -1,5 +1,7 @@
 """What the labels and annotations of a pod or an owner set for its job. The keys are KAI's."""
 
+from functools import lru_cache
+
 import msgspec
 from msgspec.structs import astuple, replace
 
@@ -63,19 +65,12 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     staleness_grace: str = ""
     skip: str = ""
 
-    @classmethod
-    def of(cls, meta: ObjectMeta) -> "OwnerTerms":
+    @staticmethod
+    def of(meta: ObjectMeta) -> "OwnerTerms":
         """Return the terms of one object; `NO_TERMS` itself if it has none."""
         if _LABELS.isdisjoint(meta.labels) and _ANNOTATIONS.isdisjoint(meta.annotations):
             return NO_TERMS
-        found = {field: meta.labels[key] for key, field in LABEL_FIELDS.items() if key in meta.labels}
-        found |= {field: meta.annotations[key] for key, field in ANNOTATION_FIELDS.items() if key in meta.annotations}
-        if found.get("preemptibility") not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
-            found.pop("preemptibility", None)
-        # A label passes no admission, so it must not grant the priority of the control plane.
-        if found.get("priority_class", "").startswith("system-"):
-            del found["priority_class"]
-        return cls(**found)
+        return _terms_of(*map(meta.labels.get, LABEL_FIELDS), *map(meta.annotations.get, ANNOTATION_FIELDS))
 
     def over(self, other: "OwnerTerms") -> "OwnerTerms":
         """Return these terms, with the other ones for what is unset here."""
@@ -116,3 +111,16 @@ class OwnerTerms(msgspec.Struct, frozen=True):
 
 
 NO_TERMS = OwnerTerms()
+
+
+@lru_cache(maxsize=4096)
+def _terms_of(*values: str | None) -> OwnerTerms:
+    """Return the terms for the values of all known labels and then annotations; None stands for an absent one."""
+    fields = (*LABEL_FIELDS.values(), *ANNOTATION_FIELDS.values())
+    found = {field: value for field, value in zip(fields, values, strict=True) if value is not None}
+    if found.get("preemptibility") not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
+        found.pop("preemptibility", None)
+    # A label passes no admission, so it must not grant the priority of the control plane.
+    if found.get("priority_class", "").startswith("system-"):
+        del found["priority_class"]
+    return OwnerTerms(**found)

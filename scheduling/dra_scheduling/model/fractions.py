@@ -12,5 +12,7 @@ INSTEAD = (
 
 def fraction_problem(pod: Pod) -> str | None:
     """Return why the pod cannot be served if its annotations ask for a fraction of a GPU, or None."""
-    asked = next((name for name in FRACTION_ANNOTATIONS if name in pod.metadata.annotations), None)
-    return f"annotation {asked} is not supported: {INSTEAD}" if asked is not None else None
+    for name in FRACTION_ANNOTATIONS:
+        if name in pod.metadata.annotations:
+            return f"annotation {name} is not supported: {INSTEAD}"
+    return None

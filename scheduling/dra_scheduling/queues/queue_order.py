@@ -1,6 +1,7 @@
 """Which queue is served next, and which one gives up a job next. Both are decided level by level, from the top."""
 
 import heapq
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TypeVar
 
@@ -24,6 +25,8 @@ class _Tournament:
             # In its own heap, too: a queue that was given children may still have pods.
             self._heaps[tree.path(queue)] = [((), queue)]
         paths = {path[level:] for path in self._heaps for level in range(len(path))}
+        self._entrants = Counter([*self._heaps, *(path[1:] for path in paths)])
+        """The most entries that each heap can have. A queue without a rival needs no rank."""
         for path in sorted(paths, key=len, reverse=True):
             self._promote(path)
 
@@ -44,8 +47,8 @@ class _Tournament:
 
     def _promote(self, path: tuple[str, ...]) -> None:
         if heap := self._heaps[path]:
-            best = heap[0][1]
-            heapq.heappush(self._heaps.setdefault(path[1:], []), (self._rank(path[0], best), best))
+            best, rivals = heap[0][1], self._heaps.setdefault(path[1:], [])
+            heapq.heappush(rivals, (self._rank(path[0], best) if self._entrants[path[1:]] > 1 else (), best))
 
 
 def in_serving_order(

@@ -18,6 +18,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 
 SPECIAL_NAMESPACE = "<special>"
+NOTHING_HELD = Held("")
 NO_POD = ""
 """Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
 
@@ -104,8 +105,8 @@ class ClaimBook:
 
     def special_claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the special claims that exist for exactly this pod, by name."""
-        keys = sorted(self._special.get(pod.metadata.uid, ()))
-        return tuple(self._claims[key] for key in keys)
+        keys = self._special.get(pod.metadata.uid)
+        return tuple(self._claims[key] for key in sorted(keys)) if keys else ()
 
     def apply(self, claim: ResourceClaim) -> ClusterEvent:
         """Take over a claim's state; return what pods it could help."""
@@ -184,22 +185,27 @@ class ClaimBook:
     def hold(self, source: Source, now: Held) -> list[DeviceID]:
         """Let the source hold this instead of what it held; return the devices of which more is free now."""
         ledger = self._ledger
-        before = ledger.held.get(source, Held(""))
+        before = ledger.held.get(source, NOTHING_HELD)
         if before == now:
             return []
         taken = [device for device in now.devices if not ledger.is_taken(device)]
-        taken += [share.device for share in now.shares if not ledger.has_share(now.holder, share)]
-        if now.everything:
+        if now.shares:
+            taken += [share.device for share in now.shares if not ledger.has_share(now.holder, share)]
+        if devices := now.everything:
             ledger.hold(source, now.holder, now.devices, now.shares)
-            for key in {device.pool_key for device in now.everything}:
+            for key in {device.pool_key for device in devices}:
                 self._pools.teach(key, ledger)
         else:
             ledger.release(source)
-        # A device that is promised stays taken, but the pod that it is promised to has to hear of this.
-        freed = [device for device in before.devices if before.holder not in ledger.holders(device)]
-        freed += [share.device for share in before.shares if not ledger.has_share(before.holder, share)]
+        freed = [] if before is NOTHING_HELD else self._freed_of(before)
         self._note(freed, taken)
         return freed
+
+    def _freed_of(self, before: Held) -> list[DeviceID]:
+        ledger = self._ledger
+        # A device that is promised stays taken, but the pod that it is promised to has to hear of this.
+        freed = [device for device in before.devices if before.holder not in ledger.holders(device)]
+        return freed + [share.device for share in before.shares if not ledger.has_share(before.holder, share)]
 
     def _touch(self, key: ObjectKey) -> None:
         if self.on_change is not None:
@@ -220,8 +226,8 @@ class ClaimBook:
         return [self._prospect(intent.claim) for intent in intents if intent.claim is not None]
 
     def _help_since(self, before: list[object], intents: Iterable[Intent], freed: list[DeviceID]) -> ClusterEvent:
-        change = ClusterEvent.NOTHING if self._prospects(intents) == before else ClusterEvent.CLAIMS
-        return change | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
+        change = ClusterEvent.CLAIMS if before and self._prospects(intents) != before else ClusterEvent.NOTHING
+        return change | ClusterEvent.DEVICES if freed else change
 
     def _prospect(self, key: ObjectKey) -> tuple[AllocationResult | None, bool]:
         """Return what another pod with this claim is told: the allocation, written or not, and whether it is full."""
@@ -260,16 +266,21 @@ class ClaimBook:
                 del self._special[owner]
 
     def _release(self, source: Source) -> list[DeviceID]:
-        return self.hold(source, Held(""))
+        return self.hold(source, NOTHING_HELD)
 
     def _note(self, freed: list[DeviceID], taken: list[DeviceID]) -> None:
-        reaches = {device: self._pools.reach_of_device(device) for device in (*freed, *taken)}
-        if any(reaches[device].is_everywhere for device in freed):
-            self._changes.everything_changed()
+        nodes: set[str] = set()
+        if freed:
+            reaches = list(map(self._pools.reach_of_device, freed))
+            nodes.update(*(reach.nodes for reach in reaches))
+            if any(reach.is_everywhere for reach in reaches):
+                self._changes.everything_changed()
         for device in taken:
-            if reaches[device].is_everywhere:
+            reach = self._pools.reach_of_device(device)
+            nodes.update(reach.nodes)
+            if reach.is_everywhere:
                 self._changes.shared_takes += 1
-        for node in sorted({node for reach in reaches.values() for node in reach.nodes}):
+        for node in sorted(nodes):
             self._changes.changed(node)
 
 

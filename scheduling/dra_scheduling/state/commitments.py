@@ -246,7 +246,8 @@ class Commitments:
                 watcher(self._commitments[key].node)
 
     def _own_request(self, pod: Pod) -> BindRequest | None:
-        return self._requests.get(pod.key, {}).get(pod.key)
+        key = pod.key
+        return self._requests[key].get(key) if key in self._requests else None
 
     def _set_plan(self, pod: Pod, plan: PlannedPlacement | None) -> ClusterEvent:
         self.plans.set(pod.metadata.uid, plan)
@@ -276,7 +277,8 @@ class Commitments:
             self._key_of[now.pod_uid] = key
         else:
             del self._commitments[key]
-        return change | self._replace_charge(before, now) | self._withdraw_old(before, now)
+        change |= self._replace_charge(before, now)
+        return change if before is None else change | self._withdraw_old(before, now)
 
     def _replace_charge(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:
         same = before is not None and now is not None and _room(before) == _room(now)
@@ -295,9 +297,7 @@ class Commitments:
                 self._changes.changed(now.node)
         return ClusterEvent.ROOM if before is not None and _leaves_room(before, now) else ClusterEvent.NOTHING
 
-    def _withdraw_old(self, before: Commitment | None, now: Commitment | None) -> ClusterEvent:
-        if before is None:
-            return ClusterEvent.NOTHING
+    def _withdraw_old(self, before: Commitment, now: Commitment | None) -> ClusterEvent:
         kept = {(now.pod_uid, *intent[:2]) for intent in now.intents} if now is not None else set()
         stale = [intent for intent in before.intents if (before.pod_uid, *intent[:2]) not in kept]
         return self._claims.withdraw(before.pod_uid, stale)
@@ -306,7 +306,8 @@ class Commitments:
         pod = self.pods.get(key)
         if pod is None or pod.is_finished:
             return None
-        return derive_commitment(pod, self.plans.get(pod.metadata.uid), self.living(pod))
+        requests = self.living(pod) if key in self._requests else []
+        return derive_commitment(pod, self.plans.get(pod.metadata.uid), requests)
 
     def living(self, pod: Pod) -> list[BindRequest]:
         """Return the BindRequests that may be carried out for the pod; ours, which has the pod's name, comes first.

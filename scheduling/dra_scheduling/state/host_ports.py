@@ -1,7 +1,6 @@
 """Host ports: two pods of a node cannot listen on the same one."""
 
 from collections.abc import Collection
-from itertools import chain
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import is_sidecar
@@ -43,14 +42,16 @@ def host_ports(pod: Pod) -> tuple[HostPort, ...]:
 
     With `hostNetwork` every container port is one, as the server defaults it.
     """
-    sidecars = filter(is_sidecar, pod.spec.init_containers)
-    ports = (port for container in chain(pod.spec.containers, sidecars) for port in container.ports)
-    numbered = ((_number(port, pod), port) for port in ports)
-    return tuple(
-        HostPort(port.host_ip or ANY_ADDRESS, port.protocol or DEFAULT_PROTOCOL, number)
-        for number, port in numbered
-        if number
-    )
+    found: list[HostPort] = []
+    containers = pod.spec.containers
+    if pod.spec.init_containers:
+        containers += tuple(filter(is_sidecar, pod.spec.init_containers))
+    for container in containers:
+        for port in container.ports:
+            number = _number(port, pod)
+            if number:
+                found.append(HostPort(port.host_ip or ANY_ADDRESS, port.protocol or DEFAULT_PROTOCOL, number))
+    return tuple(found)
 
 
 def port_refusal(wanted: Collection[HostPort], taken: Collection[HostPort]) -> Refusal | None:

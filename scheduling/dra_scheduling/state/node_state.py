@@ -61,17 +61,23 @@ def charge_of(
     owner = pod.metadata.controller
     requests, surplus = held_resources(pod, of_claims)
     amounts = requests.amounts
-    from_plugin = tuple(filter(is_explicit_name, amounts))
-    from_dra = tuple(sorted({one.resource_name for one in mappings})) if mappings else ()
+    from_plugin, from_dra = _by_provider(tuple(amounts), tuple([one.resource_name for one in mappings]))
     return PodCharge(
         amounts,
         host_ports(pod),
         is_daemon=owner is not None and owner.kind == DAEMON_SET,
         is_going=pod.metadata.is_deleting,
-        from_plugin=tuple(name for name in from_plugin if name not in from_dra) if from_dra else from_plugin,
+        from_plugin=from_plugin,
         from_dra=from_dra,
         surplus=surplus,
     )
+
+
+@lru_cache(maxsize=4096)
+def _by_provider(requested: tuple[str, ...], mapped: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the extended resources that device plugins serve, and those that DRA serves."""
+    from_plugin = tuple(name for name in requested if is_explicit_name(name) and name not in mapped)
+    return from_plugin, tuple(sorted(set(mapped)))
 
 
 def migrating_resources(charges: Iterable[PodCharge], offered: frozenset[str]) -> tuple[str, ...]:

@@ -48,7 +48,7 @@ def derive_commitment(pod: Pod, plan: PlannedPlacement | None, requests: list[Bi
         mappings = _mappings(plan.assignment.extended) if node == plan.assignment.node else mappings
         intents = _intents(pod, plan.assignment.claims, plan.assignment.extended)
         volumes = plan.assignment.volumes
-        requests = [request for request in requests if request.key != pod.key]
+        requests = requests and [request for request in requests if request.key != pod.key]
     for request in requests:
         spec = request.spec
         node = node or spec.selected_node

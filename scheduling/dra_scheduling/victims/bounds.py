@@ -3,7 +3,6 @@
 A bound only ever says no. Whether a job fits is for the rules to say.
 """
 
-from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple
 
@@ -16,7 +15,7 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import refusals
-from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.node_state import NodeSignature, NodeState
 from dra_scheduling.victims.occupants import DEVICES, Occupant, Occupants
 
 NOT_HELPFUL = Refusal(
@@ -44,6 +43,15 @@ class NodeCounts(NamedTuple):
     is_helpful: bool
 
 
+class _NodeDemand(NamedTuple):
+    """What is equal for all nodes of one signature: the counts without DRA devices, and how many of those it takes."""
+
+    counts: NodeCounts
+    classes: Sequence[PodClass] = ()
+    queries: Sequence[ClaimQuery] = ()
+    devices: int = 0
+
+
 class _DeviceCount(NamedTuple):
     """Devices in reach that match. Partitions, shares and devices of several nodes are not `is_countable`."""
 
@@ -55,8 +63,15 @@ class _DeviceCount(NamedTuple):
 def rooms_of(occupants: Occupants, demand: PodDemand, nodes: Iterable[str]) -> dict[str, NodeCounts]:
     """Return the room of each node for the demand."""
     known: dict[str, NodeCounts] = occupants.table((demand.classes, demand.shares_claims))
-    states = occupants.cluster.nodes
-    return {node: known.get(node) or known.setdefault(node, _room(occupants, demand, states[node])) for node in nodes}
+    alike: dict[NodeSignature, _NodeDemand] = {}
+
+    def count(node: str) -> NodeCounts:
+        state = occupants.cluster.nodes[node]
+        if state.signature not in alike:
+            alike[state.signature] = _demand_on(occupants, demand, state)
+        return _room(occupants, alike[state.signature], state)
+
+    return {node: known.get(node) or known.setdefault(node, count(node)) for node in nodes}
 
 
 def is_spare(occupants: Occupants, demand: PodDemand) -> bool:
@@ -80,7 +95,7 @@ class RoomBound:
         self.count = demand.count
         self._rooms = {node: room for node, room in rooms_of(occupants, demand, nodes).items() if room.is_helpful}
         self._free = {node: dict(room.free) for node, room in self._rooms.items()}
-        self._released = Counter[Occupant]()
+        self._released: dict[Occupant, int] = {}
         self._slots = dict.fromkeys(self._rooms, 0)
         self._stale = set(self._rooms)
         self._total = 0
@@ -162,29 +177,36 @@ def _too_few(name: str, text: str, found: int) -> Refusal:
     return Refusal(reason="TooFewVictims", message=message, wake=ClusterEvent.ROOM, found=found, found_text=text)
 
 
-def _room(occupants: Occupants, demand: PodDemand, state: NodeState) -> NodeCounts:
+def _demand_on(occupants: Occupants, demand: PodDemand, state: NodeState) -> _NodeDemand:
     served = {
         one: found
         for one in demand.classes
         if not isinstance(found := one.needs.on(state.offered, occupants.cluster.classes), Refusal)
     }
     if not served:
-        return NodeCounts({}, {}, {}, is_helpful=False)
+        return _NodeDemand(NodeCounts({}, {}, {}, is_helpful=False))
     first, *others = (one.node.amounts for one in served.values())
     least = {name: min([amount, *[other.get(name, 0) for other in others]]) for name, amount in first.items()}
     need = {name: amount for name, amount in least.items() if amount > 0}
     free = {name: state.free.get(name, 0) for name in need}
     spare = {DEVICES if is_extended_name(name) else name: max(free[name], 0) / need[name] for name in need}
-    is_helpful = all(state.allocatable.get(name, 0) >= amount for name, amount in need.items()) and any(
-        all(refusal.wake & ClusterEvent.ROOM for refusal in refusals(one.checks, state)) for one in served
-    )
+    is_helpful = all(state.allocatable.get(name, 0) >= amount for name, amount in need.items())
     queries = [one.query for one in served.values()]
-    if not demand.shares_claims and (wanted := min(map(_least_devices, queries))):
-        devices = _count_devices(occupants, list(filter(None, queries)), state)
+    wanted = 0 if demand.shares_claims else min(map(_least_devices, queries))
+    return _NodeDemand(NodeCounts(need, free, spare, is_helpful), list(served), list(filter(None, queries)), wanted)
+
+
+def _room(occupants: Occupants, demand: _NodeDemand, state: NodeState) -> NodeCounts:
+    need, free, spare, is_large_enough = demand.counts
+    is_helpful = is_large_enough and any(
+        all(refusal.wake & ClusterEvent.ROOM for refusal in refusals(one.checks, state)) for one in demand.classes
+    )
+    if wanted := demand.devices:
+        devices = _count_devices(occupants, demand.queries, state)
         is_helpful &= devices.usable >= (wanted if devices.is_countable else 1)
-        spare[DEVICES] = devices.free / wanted
+        spare = {**spare, DEVICES: devices.free / wanted}
         if devices.is_countable:
-            need[DEVICES], free[DEVICES] = wanted, devices.free
+            need, free = {**need, DEVICES: wanted}, {**free, DEVICES: devices.free}
     return NodeCounts(need, free, spare, is_helpful)
 
 

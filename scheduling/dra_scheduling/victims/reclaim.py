@@ -85,6 +85,8 @@ class Reclaim(Rights):
         members = [
             (one, unit.tier) for unit in units if not unit.is_surplus and unit.occupants[1:] for one in unit.occupants
         ]
+        if not members:
+            return VictimCharge(queue=queue, amounts=amounts, surplus=NO_AMOUNTS)
         surplus = occupants_of(unit for unit in units_of(self._occupants, members) if unit.is_surplus)
         return VictimCharge(queue=queue, amounts=amounts, surplus=self._freed(queue, surplus))
 
