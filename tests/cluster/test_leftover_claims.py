@@ -22,7 +22,8 @@ def asleep(world: World, *operators: RunningOperator) -> Iterator[None]:
     for operator in operators:
         operator.pause()
     yield
-    claims = [{**one, "kind": "ResourceClaim"} for one in world.api.items(CLAIMS, namespace=world.namespace)]
+    kind = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"}
+    claims = [one | kind for one in world.api.items(CLAIMS, namespace=world.namespace)]
     for operator in reversed(operators):
         operator.resume()
         operator.wait_seen(*claims)
