@@ -21,7 +21,6 @@ pytestmark = pytest.mark.controlplane
 OVERLAY = ROOT / "manifests/overlays/only-scheduler"
 LINUX = {"kubernetes.io/os": "linux"}
 NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
-OWN_PODS = 7
 
 
 @pytest.fixture(scope="module")
@@ -80,8 +79,7 @@ def test_an_empty_cluster_comes_up_without_another_scheduler(
     for name in nodes:
         own.create({**manifests.node(name, labels=LINUX), "spec": {"taints": [NOT_READY]}})
     daemon_set = system.create(network_plugin())
-    for deployment in (one for one in resources(OVERLAY) if one["kind"] == "Deployment"):
-        own.create(deployment)
+    deployments = [own.create(one) for one in resources(OVERLAY) if one["kind"] == "Deployment"]
     (first,) = wait_for_bound(own, 1)
     assert first.startswith("dra-scheduler-bootstrap-")
 
@@ -92,7 +90,7 @@ def test_an_empty_cluster_comes_up_without_another_scheduler(
     assert own.bound_pods() == [first]
     for name in nodes:
         own.api.patch(f"/api/v1/nodes/{name}", {"spec": {"taints": None}})
-    wait_for_bound(own, OWN_PODS)
+    wait_for_bound(own, sum(one["spec"]["replicas"] for one in deployments))
     assert bootstrap.terminate()[0] == 0
     system.remove("apps/v1/daemonsets", daemon_set["metadata"]["name"])
 
