@@ -44,7 +44,7 @@ test: control-plane ## run all tests
 	$(BIN)/pytest -n $(SERVERS) --dist loadfile -m controlplane $(PYTEST_ARGS) || server=$$?; \
 	test $$unit.$$server != 5.5 && { test $$unit = 0 || test $$unit = 5; } && { test $$server = 0 || test $$server = 5; }
 
-test-unit: sync ## run the tests that need no API server, on all cores (2 minutes)
+test-unit: sync ## run the tests that need no API server, on all cores (5 minutes)
 	@$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS)
 
 # Two clusters at a time: the ten minutes of churn run beside the rest.
