@@ -6,10 +6,10 @@ from pathlib import Path
 
 import yaml
 
+from dra_builders.gpu_worlds import GPU_NAME, members
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.command import dra
-from dra_cases.gang_worlds import GPU, members
 
 PAGE = (Path(__file__).parents[2] / "docs" / "gangs.md").read_text()
 TRAINING, MESSAGE, SERVING = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)[:3]
@@ -17,7 +17,10 @@ TRAINING, MESSAGE, SERVING = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)[:3
 
 def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
     nodes = {
-        f"r{number}": {"has": {GPU: count}, "labels": {"example.com/block": "b1", "example.com/rack": f"r{number}"}}
+        f"r{number}": {
+            "has": {GPU_NAME: count},
+            "labels": {"example.com/block": "b1", "example.com/rack": f"r{number}"},
+        }
         for number, count in enumerate(gpus, start=1)
     }
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*manifests({"nodes": nodes}), *objects]})

@@ -1,9 +1,9 @@
-# Worlds in the shorthand of dra_builders. `gpu` is class a and example.com/gpu, measured as `measure` says.
+# Worlds in the shorthand of dra_builders. `gpu` is class a and nvidia.com/gpu, measured as `measure` says.
 # Pods are in queue q, which has `terms` for gpu; node n has four devices unless there are `slices`.
 # `requested` is before scheduling. Afterwards: `ends` (by pod, its node or a part of its message) and `charged`.
 # `launched` are the instance types of the NodeClaims that are then planned, `unplanned` the refusals of that plan.
 - name: S8 a node with a plugin and published devices counts once
-  nodes: {a: {has: {example.com/gpu: 4}}, b: {}, c: {has: {example.com/gpu: 4}}}
+  nodes: {a: {has: {nvidia.com/gpu: 4}}, b: {}, c: {has: {nvidia.com/gpu: 4}}}
   slices: [{node: b, pool: b, devices: &four [d0, d1, d2, d3]}, {node: c, pool: c, devices: *four}]
   total: 12
 - name: a device that many nodes reach counts once, and one that none reaches not at all
@@ -11,12 +11,12 @@
   slices: [{node: all, devices: *four}, {node: {zone: far}, pool: far, devices: *four}]
   total: 4
 - name: tainted devices, other drivers and nodes that are not ready are no capacity
-  nodes: {n: {}, down: {has: {example.com/gpu: 4}, status: {conditions: [{type: Ready, status: Unknown}]}}}
+  nodes: {n: {}, down: {has: {nvidia.com/gpu: 4}, status: {conditions: [{type: Ready, status: Unknown}]}}}
   slices: [{node: n, devices: [d0, {name: d1, taints: ["k=v:NoSchedule"]}]}, {node: n, driver: b, devices: *four}]
-  pods: {foreign: {scheduler: other, runs: down, asks: &one {example.com/gpu: 1}}}
+  pods: {foreign: {scheduler: other, runs: down, asks: &one {nvidia.com/gpu: 1}}}
   total: 1
 - name: pods of other schedulers come off the total
-  nodes: {n: {}, plugin: {has: {example.com/gpu: 2}}}
+  nodes: {n: {}, plugin: {has: {nvidia.com/gpu: 2}}}
   pods:
     x: {scheduler: other, runs: plugin, asks: *one}
     y: {scheduler: other, runs: n, wants: {has: [p/d0], users: [y]}}
@@ -33,16 +33,16 @@
   ends: {a: n, b: n, c: "queue q would exceed its gpu limit: 3 > 2"}
   charged: {q: 2}
 - name: several names of one pod add up, and its special claim is not counted again
-  pods: {a: {asks: {example.com/gpu: 1, deviceclass.resource.kubernetes.io/a: 2}, wants: [r]}}
+  pods: {a: {asks: {nvidia.com/gpu: 1, deviceclass.resource.kubernetes.io/a: 2}, wants: [r]}}
   requested: {q: 4}
   charged: {q: 4}
 - name: X16 init containers count by their maximum
-  pods: {a: {asks: *one, spec: {initContainers: [{name: i, resources: {limits: {example.com/gpu: "2"}}}]}}}
+  pods: {a: {asks: *one, spec: {initContainers: [{name: i, resources: {limits: {nvidia.com/gpu: "2"}}}]}}}
   requested: {q: 2}
   charged: {q: 2}
 - name: a device plugin counts the same
   terms: {limit: 1}
-  nodes: {n: {has: {example.com/gpu: 4}}}
+  nodes: {n: {has: {nvidia.com/gpu: 4}}}
   pods: {a: {asks: *one}, b: {asks: *one}}
   ends: {a: n, b: 2 > 1}
   charged: {q: 1}

@@ -3,9 +3,10 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_builders.gpu_worlds import in_queues
 from dra_builders.shorthand import Json
 from dra_builders.worlds import TYPE_LABEL
-from dra_cases.charged_worlds import cluster_of, gpus
+from dra_cases.gpu_clusters import cluster_of, gpus
 from dra_cases.recount import assert_charges
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.provisioning import provision
@@ -17,7 +18,7 @@ PLANS = {name: case for name, case in CASES.items() if "launched" in case}
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_case_is_charged_as_it_says(case: Json) -> None:
-    cluster = cluster_of(case)
+    cluster = cluster_of(in_queues(case))
     for queue, amount in case.get("requested", {}).items():
         assert gpus(cluster.charges.requested(queue)) == amount
 
@@ -34,7 +35,7 @@ def test_a_case_is_charged_as_it_says(case: Json) -> None:
 
 @pytest.mark.parametrize("case", PLANS.values(), ids=PLANS)
 def test_plans_stay_within_the_limit_however_often_they_are_made(case: Json) -> None:
-    cluster = cluster_of(case)
+    cluster = cluster_of(in_queues(case))
 
     first, second = (provision(cluster, cluster.pending()) for _ in range(2))
 

@@ -6,8 +6,9 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.gpu_worlds import GPU_NAME, in_queues
 from dra_builders.shorthand import Json
-from dra_cases.charged_worlds import GPU_NAME, cluster_of, gpu_resource, gpus, objects_of
+from dra_cases.gpu_clusters import cluster_of, gpu_resource, gpus, objects_of
 from dra_cases.recount import assert_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
@@ -68,7 +69,7 @@ def placed(cluster: Cluster) -> list[Assignment]:
 def test_trials_keep_limits_and_the_recount_and_leave_nothing(seed: int) -> None:
     random = Random(seed)
     world = random_world(random)
-    cluster = cluster_of(world)
+    cluster = cluster_of(in_queues(world))
     charges, running = cluster.charges, [one.pod for one in placed(cluster)]
     before = figures(cluster)
 
@@ -92,8 +93,8 @@ def test_trials_keep_limits_and_the_recount_and_leave_nothing(seed: int) -> None
 def test_a_restart_in_any_order_gives_the_same_figures_and_all_ends_at_zero(seed: int) -> None:
     random = Random(seed)
     world = random_world(random)
-    first, second = cluster_of(world), Cluster(gpu=gpu_resource(**world["measure"]))
-    objects: list[KubernetesObject] = [*objects_of(world), *map(bind_request, placed(first))]
+    first, second = cluster_of(in_queues(world)), Cluster(gpu=gpu_resource(**world["measure"]))
+    objects: list[KubernetesObject] = [*objects_of(in_queues(world)), *map(bind_request, placed(first))]
     random.shuffle(objects)
 
     for value in objects:

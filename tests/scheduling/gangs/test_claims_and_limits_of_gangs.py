@@ -2,9 +2,10 @@
 
 import pytest
 
+from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
-from dra_cases.gang_worlds import cluster_of, members, racks
+from dra_cases.gpu_clusters import cluster_of
 from dra_cases.recount import assert_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule

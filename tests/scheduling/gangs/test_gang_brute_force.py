@@ -11,7 +11,7 @@ from itertools import combinations
 from typing import NamedTuple
 
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import cluster_of, objects
+from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 

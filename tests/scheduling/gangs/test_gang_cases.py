@@ -11,8 +11,9 @@ import pytest
 import yaml
 from msgspec.structs import replace
 
+from dra_builders.gpu_worlds import GPU_NAME, SERVED_BY, members, racks
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import GPU, SERVED_BY, cluster_of, members, objects, racks
+from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
@@ -23,7 +24,7 @@ CASES = {name: case for file in FILES for name, case in yaml.safe_load(file.read
 
 def prepared(case: Json, served_by: str) -> Cluster:
     there = {
-        f"{word}-{number}": {"asks": {GPU: 1}, "selector": {"host": f"n{node}"}, **group}
+        f"{word}-{number}": {"asks": {GPU_NAME: 1}, "selector": {"host": f"n{node}"}, **group}
         for word, group in (("busy", {}), ("running", {"group": "g"}))
         for number, node in enumerate(case.get(word, ()))
     }

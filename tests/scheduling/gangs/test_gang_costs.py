@@ -5,8 +5,9 @@ import cProfile
 import pytest
 import yaml
 
+from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import cluster_of, members, objects, racks
+from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import allocate_job, schedule

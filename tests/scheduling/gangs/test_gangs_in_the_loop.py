@@ -5,8 +5,9 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
+from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import members, objects, racks
+from dra_cases.gpu_clusters import objects, objects_of
 from dra_operating.core import ToldCore
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
@@ -23,7 +24,7 @@ PAIR = {"groups": {"g": {"min": 2, "required": "rack"}}, "pods": {"p": members("
 class World(ToldCore):
     def __init__(self, *worlds: Json, cycle_pods: int = 100) -> None:
         super().__init__(Scheduler(SchedulerSettings(cycle_pods=cycle_pods)), now=100.0)
-        self.add(*objects(*worlds))
+        self.add(*objects_of(*worlds))
 
     def decide(self) -> Decisions:
         self.now += 5
@@ -44,7 +45,7 @@ def failed(assignment: Assignment) -> BindRequest:
 
 def test_a_gang_starts_with_the_last_thing_that_it_needs_in_any_order() -> None:
     nodes = racks("2:a", served_by="plugin")
-    for *first, last in permutations(objects({**nodes, "classes": {}}, PAIR)):
+    for *first, last in permutations(objects(nodes, PAIR)):
         world = World()
         for value in first:
             world.add(value)

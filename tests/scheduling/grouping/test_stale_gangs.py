@@ -7,8 +7,8 @@ import pytest
 import yaml
 
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import objects
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import SHORT, standard_classes
-from dra_cases.charged_worlds import gpu_resource
+from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of, time_of

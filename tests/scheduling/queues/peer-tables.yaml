@@ -1,5 +1,5 @@
 # Worlds from the unit tests of KAI Scheduler (R, D, E, G: reclaim; P, PG: preempt; C: consolidate; A, AG: allocate; X: rights) and
-# of Kueue (F: fair sharing; K: classical preemption), in the notation of dra_cases/queue_lines.py.
+# of Kueue (F: fair sharing; K: classical preemption), in the notation of dra_builders/queue_lines.py.
 # Each has the peer's result as `evicted > started`. Nodes are not compared, and of equal victims the youngest is named.
 gpu:
   R1: ["6 | d1 q1; d1/a q1; d1/b q1; d1/c q2 w0 | a1=1 a2=1 a3=1 b1=1 b2=1 b3=1 | c1=1x2", "a3 b3 > c1*2"]

@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from dra_cases.queue_lines import QueueLine
+from dra_builders.queue_lines import line_world
+from dra_cases.victim_worlds import ReplacingWorld
 
 TABLES = yaml.safe_load((Path(__file__).parent / "peer-tables.yaml").read_text())
 CASES = {name: (resource, *case) for resource in ("gpu", "cpu") for name, case in TABLES[resource].items()}
@@ -15,7 +16,7 @@ CASES = {name: (resource, *case) for resource in ("gpu", "cpu") for name, case i
 def test_a_line_is_decided_as_listed_and_nobody_else_is_evicted_later(name: str) -> None:
     resource, line, theirs = CASES[name]
     ours, _ = TABLES["otherwise"].get(name, (theirs, ""))
-    world = QueueLine(line, resource)
+    world = ReplacingWorld(line_world(line, resource))
 
     assert world.first_answer() == ours
     assert (ours != theirs) == (name in TABLES["otherwise"])

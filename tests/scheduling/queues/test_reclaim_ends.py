@@ -3,7 +3,8 @@
 import os
 from random import Random
 
-from dra_cases.queue_lines import QueueLine
+from dra_builders.queue_lines import line_world
+from dra_cases.victim_worlds import ReplacingWorld
 from dra_scheduling.model.pods import Pod
 
 WORLDS = int(os.environ.get("DRA_QUEUE_WORLDS", "80"))
@@ -45,7 +46,7 @@ def random_line(dice: Random) -> str:
 
 
 def test_a_job_reclaims_as_soon_as_a_rival_gives_up() -> None:
-    world = QueueLine("6 | a; b; c | a1-6=1 | b1=3 c1=3")
+    world = ReplacingWorld(line_world("6 | a; b; c | a1-6=1 | b1=3 c1=3"))
     assert world.first_answer() == "- > -"
 
     world.remove(Pod, "c1-0")
@@ -54,7 +55,7 @@ def test_a_job_reclaims_as_soon_as_a_rival_gives_up() -> None:
 
 
 def test_an_own_pod_that_is_put_back_justifies_no_other_victim() -> None:
-    world = QueueLine("2+1+1 | a q2; b q2 | b1=2@0 a1=1p49@1 b2=1@2 | a2=2")
+    world = ReplacingWorld(line_world("2+1+1 | a q2; b q2 | b1=2@0 a1=1p49@1 b2=1@2 | a2=2"))
 
     assert world.first_answer() == "- > -"
 
@@ -62,7 +63,7 @@ def test_an_own_pod_that_is_put_back_justifies_no_other_victim() -> None:
 def test_random_worlds_come_to_rest() -> None:
     with_victims = 0
     for seed in range(WORLDS):
-        world = QueueLine(random_line(Random(seed)))
+        world = ReplacingWorld(line_world(random_line(Random(seed))))
         world.settle()
         with_victims += bool(world.victims)
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.pods import Pod
 

@@ -8,7 +8,8 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_builders.values import reserved_for
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaimStatus

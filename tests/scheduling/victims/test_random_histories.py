@@ -9,11 +9,12 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
-from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference, ResourceClaimStatus
-from dra_scheduling.model.pods import Pod, claim_key
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 T = TypeVar("T")
@@ -69,18 +70,7 @@ class History:
     def bind(self) -> None:
         for request in self.decisions():
             if request.spec.promise is None:
-                self._bind(request, self.pods()[request.spec.pod_name])
-
-    def _bind(self, request: BindRequest, pod: Pod) -> None:
-        claims = {one.key: one for one in self.all_of(ResourceClaim)}
-        user = ResourceClaimConsumerReference(resource="pods", name=pod.metadata.name, uid=pod.metadata.uid)
-        for entry in request.spec.resource_claim_allocations:
-            key = claim_key(pod, entry.name)
-            assert key is not None
-            status = ResourceClaimStatus(allocation=entry.allocation, reserved_for=(user,))
-            self.world.put(replace(claims[key], status=status))
-        self.world.put(replace(pod, spec=replace(pod.spec, node_name=request.spec.selected_node)))
-        self.world.remove(BindRequest, request.metadata.name)
+                self.world.bind(request)
 
     def evict(self) -> None:
         names = {victim.name for one in self.decisions() if one.spec.promise for victim in one.spec.promise.victims}

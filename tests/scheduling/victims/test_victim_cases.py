@@ -10,7 +10,8 @@ import pytest
 import yaml
 
 from dra_builders.shorthand import Json
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.wire import read
 

@@ -4,8 +4,9 @@ import pytest
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
+from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.actions import SearchResult, find_victims

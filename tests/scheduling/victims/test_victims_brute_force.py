@@ -7,8 +7,9 @@ from itertools import combinations
 from random import Random
 
 from dra_builders.shorthand import Json
+from dra_cases.gpu_clusters import objects_of
 from dra_cases.trials import state_of
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings

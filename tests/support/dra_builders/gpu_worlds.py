@@ -13,6 +13,7 @@ NOW = seconds_of(SOON) - 10
 GPU_CLASS, GPU_NAME = "gpu.nvidia.com", "nvidia.com/gpu"
 NAMES = {"name": GPU_NAME, "plugin": GPU_NAME, "implicit": f"deviceclass.resource.kubernetes.io/{GPU_CLASS}"}
 LABELS = {"budget": "budget", "queue": "kai.scheduler/queue", "is": "kai.scheduler/preemptibility"}
+SERVED_BY = ("plugin", "dra", "mixed")
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
 
 
@@ -53,8 +54,51 @@ def gpu_manifests(world: Json, now: float = NOW, gpu_class: str = GPU_CLASS) -> 
 def queue(name: str, said: Json) -> Json:
     """Return a Queue with the terms for GPUs."""
     gpu = {"quota": said.get("quota", 0), "limit": said.get("limit", -1), "overQuotaWeight": said.get("weight", 1)}
-    spec = {"resources": {"gpu": gpu, **said.get("resources", {})}, **said.get("spec", {})}
-    return made("scheduling.run.ai/v2", "Queue", name, spec=spec)
+    parent = {"parentQueue": said["parent"]} if said.get("parent") else {}
+    spec = {"resources": {"gpu": gpu, **said.get("resources", {})}, **parent}
+    return made("scheduling.run.ai/v2", "Queue", name, spec=merged(spec, said.get("spec", {})))
+
+
+def racks(fleet: str, levels: str = "rack", served_by: str = "dra") -> Json:
+    """Return the nodes n0, n1, ... for `2:z1/r1 4:z1/r2`: their GPUs and their values of `levels` (`zone/rack`)."""
+    labels = [f"t/{level}" for level in levels.split("/")]
+    nodes = {}
+    for number, word in enumerate(fleet.split()):
+        gpus, _, path = word.partition(":")
+        has_plugin = served_by == "plugin" or (served_by == "mixed" and number % 2)
+        nodes[f"n{number}"] = {
+            "cpu": 64,
+            "labels": dict(zip(labels, filter(None, path.split("/")), strict=False)),
+            **({"has": {GPU_NAME: gpus}} if has_plugin else {"gpus": int(gpus)}),
+        }
+    aliased = [{"nodeLabel": label, "alias": label.removeprefix("t/")} for label in labels]
+    return {"nodes": nodes, "topologies": {"default": {"levels": aliased}}}
+
+
+def members(said: str | Json) -> Json:
+    """Return pods of the group g. `4x2` are four with two GPUs each, and `4x2 a` are in its subgroup a."""
+    if not isinstance(said, str):
+        return {"group": "g", **(members(said["are"]) if "are" in said else {}), **said}
+    size, _, leaf = said.partition(" ")
+    count, gpus = map(int, size.split("x"))
+    return {"group": f"g/{leaf}", "count": count, "asks": {GPU_NAME: gpus}}
+
+
+def in_queues(world: Json) -> Json:
+    """Return the world with the queues `q` and `other` under `top`, and by default a node `n` with four devices.
+
+    Pods are in `q`, which has the world's `terms`. Its `specs` are merged into the queues.
+    """
+    below = {"quota": -1, "parent": "top"}
+    quotas = {"top": {"quota": -1}, "other": below, "q": below | world.get("terms", {})}
+    return {
+        "nodes": {"n": {}},
+        "pools": {"default": {}},
+        "slices": [{"node": "n", "devices": ["d0", "d1", "d2", "d3"]}],
+        **world,
+        "quotas": merged(quotas, {name: {"spec": spec} for name, spec in world.get("specs", {}).items()}),
+        "pods": {name: {"queue": "q", **pod} for name, pod in world.get("pods", {}).items()},
+    }
 
 
 def _on_nodes(said: Json, nodes: list[str]) -> Json:
@@ -70,7 +114,8 @@ def _on_nodes(said: Json, nodes: list[str]) -> Json:
 def _fields(name: str, said: Json, now: float) -> Json:
     found: Json = {"labels": {label: said[word] for word, label in LABELS.items() if word in said}}
     if said.get("runs"):
-        found["status"] = {"phase": "Running", "startTime": time_of(now - said.get("started", 1000)), **READY}
+        start = time_of(now - said.get("started", 1000))
+        found["status"] = {"phase": said.get("phase", "Running"), "startTime": start, **READY}
     if said.get("moves"):
         # A kind that has no controller on a real server.
         first = str(said.get("replaces", name))

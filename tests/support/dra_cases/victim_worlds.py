@@ -1,10 +1,15 @@
 """Worlds with victims, and a scheduler that is told step by step what becomes of them."""
 
+from collections import Counter
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
-from dra_builders.gpu_worlds import NOW, gpu_manifests
+from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
-from dra_builders.worlds import standard_classes
+from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
+from dra_cases.recount import assert_charges
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, ObjectRemoved, WriteResult
@@ -12,15 +17,12 @@ from dra_scheduling.cycle.reporter import SilentReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference, ResourceClaimStatus
+from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import KubernetesObject, read
+from dra_scheduling.wire import KubernetesObject
 
-
-def objects_of(world: Json) -> list[KubernetesObject]:
-    """Return the objects of a world whose GPUs are of the class `a`."""
-    return [read(raw) for raw in (*standard_classes(), *gpu_manifests(world, gpu_class="a"))]
+MOST_ROUNDS = 12
 
 
 class VictimWorld(SilentReporter):
@@ -29,7 +31,7 @@ class VictimWorld(SilentReporter):
     def __init__(self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS) -> None:
         self.now, self.in_vain = NOW, 0
         self.scheduler = Scheduler(
-            replace(settings, gpu=replace(settings.gpu, device_classes=("a",), resource_names=())), reporter=self
+            replace(settings, gpu=replace(settings.gpu, device_classes=gpu_resource().device_classes)), reporter=self
         )
         self.objects: dict[tuple[type, str], KubernetesObject] = {}
         self.victims: list[str] = []
@@ -94,9 +96,67 @@ class VictimWorld(SilentReporter):
             if users and not any((Pod, user.name) in self.objects for user in users):
                 self.put(replace(one, status=ResourceClaimStatus()))
 
+    def bind(self, request: BindRequest) -> None:
+        """Carry out a BindRequest, and start its pod."""
+        pod = self.objects[Pod, request.spec.pod_name]
+        assert isinstance(pod, Pod)
+        user = ResourceClaimConsumerReference(resource="pods", name=pod.metadata.name, uid=pod.metadata.uid)
+        for entry in request.spec.resource_claim_allocations:
+            key = claim_key(pod, entry.name)
+            claim = key and self.objects[ResourceClaim, key.name]
+            assert isinstance(claim, ResourceClaim)
+            status = ResourceClaimStatus(allocation=entry.allocation, reserved_for=(*claim.status.reserved_for, user))
+            self.put(replace(claim, status=status))
+        started = replace(pod.status, phase="Running", start_time=time_of(self.now))
+        self.put(replace(pod, spec=replace(pod.spec, node_name=request.spec.selected_node), status=started))
+        self.remove(BindRequest, request.metadata.name)
+
     def _write(self, assignment: Assignment) -> None:
         pod, request = assignment.pod, bind_request(assignment)
         before = self.objects.get((BindRequest, pod.metadata.name))
         generation = 1 if before is None else before.metadata.generation + 1
         self.put(replace(request, metadata=replace(request.metadata, generation=generation)))
         self.scheduler.observe(BindRequestWrite(pod.key, pod.metadata.uid, WriteResult.DONE), self.now)
+
+
+class ReplacingWorld(VictimWorld):
+    """The loop, with a binder and with controllers that replace every victim."""
+
+    def __init__(self, world: Json, direction: int = 1) -> None:
+        super().__init__(objects_of(world)[::direction], SchedulerSettings(gpu=gpu_resource(**world["measure"])))
+        self._pods = dict(world["pods"])
+
+    def first_answer(self) -> str:
+        """Return `evicted > placed or promised`, as decided before any victim is gone."""
+        self.run()
+        self.run(2)
+        return f"{_by_job(set(self.victims))} > {_by_job(self.requests)}"
+
+    def settle(self) -> None:
+        """Bind pods and replace victims until even a new try of every pod changes nothing."""
+        for _ in range(MOST_ROUNDS):
+            for name in self.placed:
+                self.bind(self.requests[name])
+            gone = [name for name in dict.fromkeys(self.victims) if (Pod, name) in self.objects]
+            self.finish_evictions()
+            for name in gone:
+                self._replace(name)
+            self.run(3)
+            if not self.requests:
+                self.run(400)
+            assert_charges(self.scheduler.cluster)
+            if not self.requests:
+                return
+        raise AssertionError(f"evictions do not end: {self.victims}")
+
+    def _replace(self, name: str) -> None:
+        said = self._pods[f"{name}r"] = {**self._pods[name], "runs": "", "deleting": False}
+        if "wants" in said:
+            said["wants"] = {"requests": said["wants"]["requests"]}
+        self.put(*objects({"pods": {f"{name}r": said}}))
+
+
+def _by_job(pods: Iterable[str]) -> str:
+    """Return pods as `a1 b2*3`."""
+    counts = Counter(name.partition("-")[0] for name in pods)
+    return " ".join(f"{job}*{count}" if count > 1 else job for job, count in sorted(counts.items())) or "-"

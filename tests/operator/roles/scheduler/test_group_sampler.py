@@ -5,7 +5,7 @@ import math
 import pytest
 
 from dra_builders.shorthand import Json
-from dra_cases.gang_worlds import objects
+from dra_cases.gpu_clusters import objects
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.group_sampler import PREEMPTED, GroupSampler
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
