@@ -42,7 +42,7 @@ class JobOrder:
         `decided` are the UIDs of the pods that have an outcome by now, such as the gang of an earlier pod.
         """
         if not (self._ready or _has_queues_or_groups(self._cluster)):
-            batch = iter(in_turn(self._cluster, self._queue.take(now, limit)))
+            batch = iter(in_turn(self._cluster, self._queue.take(now, limit), self._queue.arrival))
             try:
                 yield from batch
             finally:
@@ -65,7 +65,7 @@ class JobOrder:
 
     def _sort_in(self, now: float) -> None:
         for entry in self._queue.hand_over(now):
-            self._push(entry, entry.job_turn or self._positions.turn(entry.pod))
+            self._push(entry, entry.job_turn or self._positions.turn(entry.pod, entry.arrived))
 
     def _push(self, entry: QueueEntry, turn: JobTurn) -> None:
         entry.job_turn = turn
@@ -109,7 +109,7 @@ class JobOrder:
             turn, ticket, entry = heap[0]
             uid = entry.pod.metadata.uid
             is_open = self._queue.is_current(ticket, uid) and uid not in decided
-            current = self._positions.turn(entry.pod) if is_open else None
+            current = self._positions.turn(entry.pod, entry.arrived) if is_open else None
             if current == turn:
                 return heap
             heapq.heappop(heap)

@@ -1,14 +1,18 @@
 """The order in which pending pods are decided. `job_order` interleaves the queues."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.model.pods import Pod, Rank, Turn
+from dra_scheduling.model.pods import Pod, Rank
 
+Age = tuple[str, float]
+"""The creation time, which has only whole seconds, and when the pod entered the queue."""
+Turn = tuple[int, bool, int, Age, Rank]
+"""Priority, whether no node was made for the pod, its place in the plan of that node, its age and its rank."""
 NO_QUEUE = ""
 """For the pods that are served before any queue: those for which a node was made, or all if there are no Queues."""
 
@@ -29,22 +33,23 @@ class JobTurn(NamedTuple):
     is_unplanned: bool
     place: int
     fullness: Fullness
+    age: Age
     job: Rank
     pod: Rank
 
 
-def turn_of(pod: Pod, place: int | None) -> Turn:
+def turn_of(pod: Pod, place: int | None, arrived: float) -> Turn:
     """Return the pod's sort key. `place` is its position in the plan of a node that was made for it, None without one.
 
     Of one priority those come first for which a node was made, in the order of their plan: in another order one pod
     might take the device that only serves the next, and other pods would take the room that the node was made for.
     """
-    return (-pod.spec.priority, place is None, place or 0, pod.rank)
+    return (-pod.spec.priority, place is None, place or 0, (pod.metadata.creation_timestamp, arrived), pod.rank)
 
 
-def in_turn(cluster: Cluster, pods: Iterable[Pod]) -> list[Pod]:
+def in_turn(cluster: Cluster, pods: Iterable[Pod], arrival: Callable[[Pod], float] = lambda _: 0.0) -> list[Pod]:
     """Return the pods in the order in which they are decided, as the cluster is now."""
-    return sorted(pods, key=lambda pod: turn_of(pod, _place(cluster, pod)))
+    return sorted(pods, key=lambda pod: turn_of(pod, _place(cluster, pod), arrival(pod)))
 
 
 class JobPositions:
@@ -54,17 +59,18 @@ class JobPositions:
         self._cluster = cluster
         self._missing: dict[JobKey, int] = {}
 
-    def turn(self, pod: Pod) -> JobTurn:
+    def turn(self, pod: Pod, arrived: float) -> JobTurn:
         """Return the pod's queue and sort key."""
         cluster = self._cluster
         job, place = cluster.jobs.job_of(pod), _place(cluster, pod)
         queue = job.queue if cluster.queues and place is None else NO_QUEUE
         # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
         if not job.is_gang and (not cluster.queues or cluster.jobs.group_of(pod) is None):
-            return JobTurn(queue, -job.priority, place is None, place or 0, Fullness.BELOW_MINIMUM, pod.rank, pod.rank)
-        missing = self._missing_of(job)
+            missing, age, rank = 1, (pod.metadata.creation_timestamp, arrived), pod.rank
+        else:
+            missing, age, rank = self._missing_of(job), (job.created, arrived), job.rank
         fullness = Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
-        return JobTurn(queue, -job.priority, place is None, place or 0, fullness, job.rank, pod.rank)
+        return JobTurn(queue, -job.priority, place is None, place or 0, fullness, age, rank, pod.rank)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
         """Return about the pods that are placed in this pod's turn."""

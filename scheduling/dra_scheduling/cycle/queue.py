@@ -13,13 +13,14 @@ from typing import TypeVar
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cycle.order import Turn
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
-from dra_scheduling.model.pods import Pod, Turn, claim_keys
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget
 
 FIRST_BACKOFF = 1.0
@@ -95,7 +96,7 @@ class SchedulingQueue:
         uid = pod.metadata.uid
         entry = self._entries.get(uid)
         if entry is None:
-            entry = self._entries[uid] = QueueEntry(pod=pod)
+            entry = self._entries[uid] = QueueEntry(pod=pod, arrived=now)
             self._counts[entry.state] += 1
         else:
             before, entry.pod = entry.pod, pod
@@ -149,6 +150,10 @@ class SchedulingQueue:
         entry = self._entries.get(uid)
         if entry is not None and entry.state is EntryState.WAITING:
             self._set_timer(when, uid, entry)
+
+    def arrival(self, pod: Pod) -> float:
+        """Return when a pod of the queue entered it."""
+        return self._entries[pod.metadata.uid].arrived
 
     def may_try(self, pod: Pod) -> bool:
         """Whether the pod is in the queue and not backing off."""

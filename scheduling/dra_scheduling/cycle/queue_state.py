@@ -5,10 +5,10 @@ from enum import Enum
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import JobTurn, turn_of
+from dra_scheduling.cycle.order import JobTurn, Turn, turn_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, Turn
+from dra_scheduling.model.pods import Pod
 
 
 class EntryState(Enum):
@@ -35,6 +35,7 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     """A pod of the queue, and what it waits for."""
 
     pod: Pod
+    arrived: float = 0.0
     state: EntryState = EntryState.TAKEN
     wake: ClusterEvent = ClusterEvent.NOTHING
     claims: tuple[ObjectKey, ...] = ()
@@ -53,7 +54,7 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     @property
     def turn(self) -> Turn:
         """Its place among those that are ready."""
-        return turn_of(self.pod, self.place if self.is_nominated else None)
+        return turn_of(self.pod, self.place if self.is_nominated else None, self.arrived)
 
 
 class QueueState(Value, frozen=True, kw_only=True):

@@ -10,8 +10,6 @@ from dra_scheduling.model.volume_sources import Volume
 from kube_cel.quantity import Quantity
 
 Rank = tuple[int, str, str, str]
-Turn = tuple[int, bool, int, Rank]
-"""Priority, whether no node was made for the pod, its place in the plan of that node, and then its rank."""
 NODE_POOL_LABEL = "karpenter.sh/nodepool"
 INITIALIZED_LABEL = "karpenter.sh/initialized"
 REGISTERED_LABEL = "karpenter.sh/registered"

@@ -2,6 +2,8 @@
 
 from collections import Counter
 
+import pytest
+
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.queue_tables import queue
@@ -87,3 +89,16 @@ def test_a_pod_starts_when_its_queue_is_created() -> None:
     loop.add(queue("b"))
 
     assert loop.placed() == ["b1"]
+
+
+@pytest.mark.parametrize("queues", [(), ("a",)])
+def test_pods_of_the_same_second_are_served_in_order_of_arrival(queues: tuple[str, ...]) -> None:
+    loop = Loop(3)
+    loop.add(*map(queue, queues))
+    # More than one batch. Only the last pod was created a second earlier.
+    for number, name in enumerate("zyxwvutsrqp"):
+        (manifest,) = manifests({"pods": {name: pod("a")}})
+        manifest["metadata"]["creationTimestamp"] = f"2030-01-01T00:00:0{int(name != 'p')}Z"
+        loop.scheduler.observe(ObjectChanged(read(manifest)), NOW - 1 + number / 100)
+
+    assert loop.placed() == ["p", "z", "y"]
