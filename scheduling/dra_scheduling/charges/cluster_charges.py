@@ -30,6 +30,7 @@ class ClusterCharges:
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         sources.jobs.watchers.append(self._touch_pods)
+        sources.placements.pod_watchers.append(self.touch_pod)
 
     @property
     def revision(self) -> int:
@@ -175,7 +176,6 @@ class ClusterCharges:
         tree, book = self.sources.tree, self._book
         self._tree_revision = tree.revision
         self._revision += 1 + (book.changes if book else 0)
-        self.sources.placements.on_change = self.touch_pod if tree else None
         self.sources.claims.on_change = self._touch_claim if tree else None
         if not tree:
             self._book = self._capacity = None

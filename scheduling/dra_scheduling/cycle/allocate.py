@@ -115,9 +115,11 @@ def bind_request(
 
 
 def other_members(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
-    """Return the other pending members of the pod's gang; none if the pod is surplus of a gang without subgroups."""
+    """Return the other pending members of the pod's gang; none if the pod is surplus."""
     job = cluster.jobs.group_of(pod)
-    if job is None or not job.is_gang or (not job.root.children and cluster.jobs.has_minimum(job)):
+    if job is None or not job.is_gang:
+        return ()
+    if job.root.is_satisfied_above((cluster.jobs.leaf_of(job, pod),), cluster.jobs.tally(job).counts):
         return ()
     return [one for one in cluster.jobs.members(job) if cluster.is_pending(one) and one.key != pod.key]
 

@@ -48,5 +48,5 @@ def allocate_gang(
 
 def _awaited_member(cluster: Cluster, job: Job) -> str:
     """Return the name of a member that is being bound while none is bound yet; empty if there is none to wait for."""
-    placed = [pod for pod, _ in cluster.jobs.places(job)] if job.root.minimum > 1 or job.root.children else []
-    return "" if any(pod.spec.node_name for pod in placed) else min((pod.metadata.name for pod in placed), default="")
+    tally = cluster.jobs.tally(job)
+    return min(tally.being_bound, default="") if not tally.bound and (job.root.minimum > 1 or job.root.children) else ""

@@ -26,8 +26,9 @@ class NodeScope(NamedTuple):
 def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeScope) -> Iterator[NodeScope]:
     """Yield the domains for a group, the best first. Only those that cannot hold it are left out."""
     seen: set[NodeMask] = {0}
-    running = {path[: levels.required] for path in paths_of(gang.cluster, levels.labels, group.anchors)}
-    for path in _paths(gang, group, levels, outer.nodes):
+    anchors = paths_of(gang.cluster, levels.labels, group.anchors)
+    running = {path[: levels.required] for path in anchors}
+    for path in _paths(gang, group, levels, outer.nodes, anchors):
         nodes = nodes_in(gang.cluster, levels.labels, path, outer.nodes)
         if nodes not in seen and (not running or path[: levels.required] in running):
             seen.add(nodes)
@@ -54,10 +55,11 @@ def nearest_nodes(gang: PartialGang, view: MemberView, scope: NodeScope, pods: i
         yield nodes_in(cluster, labels, view.tree(labels).best_fit(near[:length], depth, pods), scope.nodes)
 
 
-def _paths(gang: PartialGang, group: Shortfall, levels: Levels, nodes: NodeMask) -> Iterator[DomainPath]:
+def _paths(
+    gang: PartialGang, group: Shortfall, levels: Levels, nodes: NodeMask, running: Sequence[DomainPath]
+) -> Iterator[DomainPath]:
     cluster, labels = gang.cluster, levels.labels
     depths = range(levels.preferred or levels.required, max(levels.required, 1) - 1, -1)
-    running = paths_of(cluster, labels, group.anchors)
     pods = (pod for below in group.walk() for equal in below.members for pod in equal.pods)
     planned = paths_of(cluster, labels, (node for pod in pods for node in gang.planned_nodes(pod)))
     yield from (path[:depth] for depth in depths for path in (*planned, *running))

@@ -1,7 +1,7 @@
 """What a job lacks for its next step, as a tree of numbers: equal members are one kind and a count."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -98,7 +98,7 @@ class NextStep:
         self.opening: set[Hashable] = set()
         """The keys of those by which placing one member can open a node for another."""
         self._members: dict[str, dict[MemberKind, list[Pod]]] = {}
-        self._anchors: dict[str, set[str]] = {}
+        self._anchors: Mapping[str, Iterable[str]] = {}
         self._levels: dict[str, Levels] = {}
 
     @property
@@ -122,8 +122,8 @@ class NextStep:
             counts = self._counts + Counter(cluster.jobs.leaf_of(job, pod) for pod in self.pods)
             if not self._unit.is_satisfied(counts):
                 return self._too_few(self._unit, counts)
-        for pod, node in cluster.jobs.places(job) if self._levels or job.root.children else ():
-            self._anchors.setdefault(cluster.jobs.leaf_of(job, pod), set()).add(node)
+        if self._levels or job.root.children:
+            self._anchors = cluster.jobs.tally(job).nodes
         self._sort_into_kinds()
         ready = Counter({leaf: sum(map(len, kinds.values())) for leaf, kinds in self._members.items()})
         return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts + ready)
@@ -194,7 +194,7 @@ class NextStep:
             size=sum(sorted(child.size for child in children)[:needed]),
             demand={kind: sum(sorted(child.demand.get(kind, 0) for child in children)[:needed]) for kind in pending},
             pending=pending,
-            anchors=frozenset(node for leaf in group.leaves() for node in self._anchors.get(leaf.name, ())),
+            anchors=frozenset[str]().union(*(self._anchors.get(leaf.name, ()) for leaf in group.leaves())),
         )
 
     def _lacking_pods(self, leaf: MemberGroup) -> Shortfall | None:

@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from itertools import islice
 
 from msgspec.structs import replace
 
@@ -11,6 +10,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.kai_groups import job_of_group
 from dra_scheduling.jobs.kubernetes_jobs import job_of_kubernetes_group
+from dra_scheduling.jobs.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.membership import Grouping, GroupSource, Membership, lone_job, membership_of, missing_group
 from dra_scheduling.jobs.owner_index import OwnerIndex
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
@@ -53,6 +53,8 @@ class JobIndex:
         """For each member, the group as that pod alone would define it."""
         self._implied: dict[JobKey, Counter[Job]] = {}
         """The same definitions, counted: most members agree."""
+        self._tallies: dict[JobKey, MemberTally] = {}
+        placements.pod_watchers.append(self._touch_member)
 
     def __iter__(self) -> Iterator[Job]:
         """Yield the jobs that are groups."""
@@ -105,14 +107,22 @@ class JobIndex:
         return [one for one in found if not one[0].metadata.is_deleting]
 
     def has_minimum(self, job: Job) -> bool:
-        """Whether the job is satisfied. Without subgroups, this reads no more placed members than the minimum."""
-        if job.root.children:
-            return job.root.is_satisfied(self.counts(job))
-        return len(list(islice(self._counted(job), job.root.minimum))) == job.root.minimum
+        """Whether the job is satisfied."""
+        return job.root.is_satisfied(self.tally(job).counts)
 
     def counts(self, job: Job) -> Counter[str]:
         """Return, by leaf, how many members count towards the minimum: those that are placed or have succeeded."""
-        return Counter(self.leaf_of(job, pod) for pod in self._counted(job))
+        return self.tally(job).counts.copy()
+
+    def tally(self, job: Job) -> MemberTally:
+        """Return the counts of the job's members. They hold until the next change of a pod."""
+        tally = self._tallies.get(job.key)
+        if tally is None or tally.job is not job:
+            tally = MemberTally(job, self._keys(job))
+            if job.key in self._members:
+                self._tallies[job.key] = tally
+        tally.refresh(self._counted)
+        return tally
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
@@ -200,6 +210,7 @@ class JobIndex:
             return
         self._leave(pod.key)
         self._memberships[pod.key] = membership
+        self._touch_member(pod.key)
         self._members.setdefault(key, {})[pod.key] = implied
         counts = self._implied.setdefault(key, Counter())
         counts[implied] += 1
@@ -207,6 +218,7 @@ class JobIndex:
             self._settle(key)
 
     def _leave(self, pod: ObjectKey) -> None:
+        self._touch_member(pod)
         membership = self._memberships.pop(pod, None)
         if membership is None:
             return
@@ -218,6 +230,7 @@ class JobIndex:
             del counts[implied]
             if not counts:
                 del self._members[key], self._implied[key]
+                self._tallies.pop(key, None)
             self._settle(key)
 
     def _regroup(self, pods: Sequence[Pod]) -> None:
@@ -226,16 +239,25 @@ class JobIndex:
         for watcher in self.watchers if pods else ():
             watcher(pods)
 
-    def _keys(self, job: Job) -> Iterable[ObjectKey]:
+    def _keys(self, job: Job) -> Collection[ObjectKey]:
         key = job.key
         return [ObjectKey(key.namespace, key.name)] if key.kind == LONE_POD else self._members.get(key, ())
 
-    def _counted(self, job: Job) -> Iterator[Pod]:
-        pods, is_committed = self._placements.pods, self._placements.is_committed
-        for key in self._keys(job):
-            pod = pods.get(key)
-            if pod and (has_completed(pod) or (is_committed(key) and not pod.metadata.is_deleting)):
-                yield pod
+    def _counted(self, job: Job, key: ObjectKey) -> CountedMember | None:
+        at, pod = self._placements, self._placements.pods.get(key)
+        if pod is None or pod.metadata.is_deleting or key not in self._keys(job):
+            return None
+        if at.is_committed(key):
+            return CountedMember(self.leaf_of(job, pod), at.node_of(key), bool(pod.spec.node_name))
+        return CountedMember(self.leaf_of(job, pod)) if has_completed(pod) else None
+
+    def _touch_member(self, pod: ObjectKey) -> None:
+        membership = self._memberships.get(pod) if self._tallies else None
+        if membership is not None and (tally := self._tallies.get(membership.job)):
+            tally.touched.add(pod)
+            # Members come and go, and nobody may ever ask again.
+            if len(tally.touched) > 2 * len(self._members[membership.job]):
+                del self._tallies[membership.job]
 
     def _pods(self, keys: Iterable[ObjectKey]) -> list[Pod]:
         return sorted(filter(None, map(self._placements.pods.get, keys)), key=lambda pod: pod.rank)

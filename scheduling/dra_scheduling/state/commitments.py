@@ -47,8 +47,8 @@ class Commitments:
         "_use_volumes",
         "lowest_priority",
         "node_watchers",
-        "on_change",
         "plans",
+        "pod_watchers",
         "pods",
     )
 
@@ -62,7 +62,8 @@ class Commitments:
     ) -> None:
         self._use_volumes = use_volumes
         self.pods: dict[ObjectKey, Pod] = {}
-        self.on_change: Callable[[ObjectKey], None] | None = None
+        self.pod_watchers: list[Callable[[ObjectKey], object]] = []
+        """Each is called with a pod that has changed in any way, also by trial."""
         self._topology = topology
         self._nodes = nodes
         self._claims = claims
@@ -239,8 +240,8 @@ class Commitments:
             self._notify(self._key_of[uid])
 
     def _notify(self, key: ObjectKey) -> None:
-        if self.on_change is not None:
-            self.on_change(key)
+        for touch in self.pod_watchers:
+            touch(key)
         if self.node_watchers and not self._changes.journal.is_open and key in self._commitments:
             for watcher in self.node_watchers:
                 watcher(self._commitments[key].node)

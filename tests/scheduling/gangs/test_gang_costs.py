@@ -1,12 +1,11 @@
 """What gangs cost, in search steps and calls. A figure that rises is a regression."""
 
-import cProfile
-
 import pytest
 import yaml
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
@@ -60,6 +59,13 @@ def placed_on(cluster: Cluster) -> set[str]:
     return {one.node for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Assignment)}
 
 
+def calls_to_place(cluster: Cluster) -> int:
+    pending = cluster.pending()
+    calls = calls_of(lambda: schedule(cluster, pending))
+    assert not cluster.pending()
+    return calls
+
+
 @pytest.mark.parametrize("name", SEARCHES)
 def test_a_search_ends_with_an_answer_within_its_committed_steps(name: str) -> None:
     case = SEARCHES[name]
@@ -89,13 +95,19 @@ def test_a_gang_costs_no_more_with_more_nodes_or_after_more_gangs() -> None:
             add_gang(cluster, f"g{number}")
         placed_on(cluster)
         add_gang(cluster, "last")
-        pending = cluster.pending()
-        with cProfile.Profile() as profile:
-            schedule(cluster, pending)
-        assert not cluster.pending()
-        return sum(entry.callcount for entry in profile.getstats())
+        return calls_to_place(cluster)
 
     assert calls(400, 42) < 1.05 * calls(8, 2)
+
+
+@pytest.mark.parametrize("group", [{"min": 2}, {"min": 2, "required": "rack"}, {"subgroups": {"a": {"min": 2}}}])
+def test_a_surplus_pod_costs_no_more_in_a_larger_gang(group: Json) -> None:
+    def calls(size: int) -> int:
+        cluster = with_gang({"g": group, "pods": {"p": f"{size}x0 a"}})
+        schedule(cluster, cluster.pending()[:-1])
+        return calls_to_place(cluster)
+
+    assert calls(100) < 1.05 * calls(5)
 
 
 def test_kept_room_follows_nodes_that_move_or_go() -> None:

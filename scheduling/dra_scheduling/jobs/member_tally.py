@@ -1,0 +1,52 @@
+"""Counts of a job's members, kept between questions so that one more pod of a large gang costs as much as any pod."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.model.ids import ObjectKey
+
+
+class CountedMember(NamedTuple):
+    """A member that counts towards the minimum. One that has succeeded has no node."""
+
+    leaf: str
+    node: str = ""
+    is_bound: bool = False
+
+
+class MemberTally:
+    """Touched members are read again before the next question. A rollback touches them too, so it needs no inverse."""
+
+    __slots__ = ("_members", "being_bound", "bound", "counts", "job", "nodes", "touched")
+
+    def __init__(self, job: Job, members: Iterable[ObjectKey]) -> None:
+        self.job, self.touched = job, set(members)
+        self.counts = Counter[str]()
+        self.nodes: dict[str, dict[str, int]] = {}
+        """By leaf and node, the number of placed members."""
+        self.bound = 0
+        self.being_bound: dict[str, int] = {}
+        """The keys are the names of the placed members that are not bound yet."""
+        self._members: dict[ObjectKey, CountedMember] = {}
+
+    def refresh(self, read: Callable[[Job, ObjectKey], CountedMember | None]) -> None:
+        """Read the touched members again."""
+        while self.touched:
+            key = self.touched.pop()
+            now = read(self.job, key)
+            if before := exchange(self._members, key, now):
+                self._count(key.name, before, -1)
+            if now:
+                self._count(key.name, now, 1)
+
+    def _count(self, name: str, member: CountedMember, step: int) -> None:
+        add_count(self.counts, member.leaf, step)
+        if member.node:
+            add_count(self.nodes.setdefault(member.leaf, {}), member.node, step)
+            if member.is_bound:
+                self.bound += step
+            else:
+                add_count(self.being_bound, name, step)
