@@ -3,7 +3,6 @@
 from collections.abc import Hashable, Mapping, Sequence
 from math import inf
 
-from msgspec import field
 from msgspec.structs import replace
 
 from dra_scheduling.allocation.deadline import IsLate
@@ -12,7 +11,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.messages import is_tied_to_plan
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
-from dra_scheduling.model.base import Value
+from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
@@ -22,16 +21,6 @@ from dra_scheduling.victims.victim_search import Victims
 
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
-STEPS_PER_PAUSE_SECOND = 20_000
-"""A long search without a result is repeated after a pause of about ten times its duration."""
-
-
-class PausedSearch(Value, frozen=True, kw_only=True):
-    """What a long search said, when it may run again, and where it goes on."""
-
-    message: str
-    until: float
-    searched: dict[str, int] = field(default_factory=dict)
 
 
 class Preemption:
@@ -41,8 +30,7 @@ class Preemption:
         self, cluster: Cluster, settings: EvictionSettings, promises: PromisedJobs, paused: Mapping[str, PausedSearch]
     ) -> None:
         self._cluster, self.settings, self.promises = cluster, settings, promises
-        self.paused = dict(paused)
-        """By the lowest UID among a job's pending pods."""
+        self.pauses = SearchPauses(paused)
         self._occupants: Occupants | None = None
         self._results: dict[Hashable, SearchResult] = {}
 
@@ -81,26 +69,22 @@ class Preemption:
         return told, result.steps
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:
-        uid = min(pod.metadata.uid for pod in preemptor.pods)
-        paused = self.paused.get(uid)
-        if paused is not None and now < paused.until:
-            return SearchResult(message=paused.message, retry_at=paused.until)
-        self.paused.pop(uid, None)
-        searched = {} if paused is None else paused.searched
+        if (last := self.pauses.last_result(preemptor, now)) is not None:
+            return last
+        key = (preemptor.signature, self._cluster.changes.end)
+        if key in self._results:
+            self.pauses.forget(preemptor.uid)
+            return replace(self._results[key], steps=0)
         occupants = self._occupants = self._occupants or Occupants(self._cluster)
-        key = (preemptor.signature, self._cluster.changes.end, *searched.items())
-        known = self._results.get(key)
-        result = known or find_victims(occupants, preemptor, self.settings, now, searched, is_late)
+        turn = self.pauses.next_turn(preemptor, now)
+        result = find_victims(occupants, preemptor, self.settings, now, turn, is_late)
         if result.victims is not None:
             if self.settings.mode is EvictionMode.ON:
+                self.pauses.forget(preemptor.uid)
                 return result
             result = replace(result, victims=None, message=_report(result.victims))
-        self._results[key] = result
-        if result.searched or result.steps >= STEPS_PER_PAUSE_SECOND:
-            until = now + result.steps / STEPS_PER_PAUSE_SECOND
-            self.paused[uid] = PausedSearch(message=result.message, until=until, searched=result.searched)
-            result = replace(result, retry_at=until) if result.searched else result
-        return result if known is None else replace(result, steps=0)
+        self._results[key] = self.pauses.pause(preemptor, turn, result, now)
+        return self._results[key]
 
 
 def _report(found: Victims) -> str:

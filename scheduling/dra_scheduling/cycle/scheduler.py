@@ -204,7 +204,7 @@ class Scheduler:
             assignments=self.cluster.placements.assumed(),
             promises=self.cluster.placements.promised(),
             moves=self._promises.moves.state,
-            paused_searches=dict(self._preemption.paused),
+            paused_searches=self._preemption.pauses.state,
             allocations=self.cluster.claims.assumed(),
             node_claims=self.cluster.inventory.assumed(),
         )
@@ -312,7 +312,7 @@ class Scheduler:
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
 
     def _forget_plan(self, uid: str) -> None:
-        self._preemption.paused.pop(uid, None)
+        self._preemption.pauses.forget(uid)
         if self._provisioner is not None:
             self._provisioner.forget(uid)
 

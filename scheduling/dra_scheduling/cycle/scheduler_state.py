@@ -13,8 +13,8 @@ from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.held_moves import HeldMove
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.preempt import PausedSearch
 from dra_scheduling.cycle.provision_state import ProvisionState
+from dra_scheduling.cycle.search_pauses import PausedSearch
 from dra_scheduling.cycle.share_changes import Shares
 from dra_scheduling.cycle.stale_gangs import StaleState
 from dra_scheduling.devices.ledger import Charge, Cooldown

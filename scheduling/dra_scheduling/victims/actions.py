@@ -13,7 +13,7 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.rights import Consolidate, Preempt, Rights, SystemPreempt
-from dra_scheduling.victims.settings import EvictionSettings
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import NoVictims, Victims, VictimSearch
@@ -22,12 +22,24 @@ SPARING_STEPS = 2_000
 """What the second search of a reclaim may spend, on top of three times the first."""
 MEMBER_STEPS = 2_000
 """What a search may spend for each pod to be placed, on top of the steps in the settings."""
+SMALLEST_PART = 10
+"""Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
+
+
+class SearchTurn(msgspec.Struct, frozen=True, kw_only=True):
+    """How many domains were `searched` in earlier turns, by kind of rights, and how many `jobs` share the steps."""
+
+    searched: Mapping[str, int] = {}
+    jobs: int = 1
+
+
+FIRST_TURN = SearchTurn()
 
 
 class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     """The victims, or a `message` that says why there are none; it is empty if nobody comes into question.
 
-    `retry_at` is when a protection ends. `searched` has, by kind of rights, where a search goes on whose budget ended.
+    `retry_at` is when a protection ends. `searched` is for the next `SearchTurn`, and empty if the search is finished.
     """
 
     victims: Victims | None = None
@@ -43,45 +55,67 @@ def find_victims(
     preemptor: Preemptor,
     settings: EvictionSettings,
     now: float,
-    searched: Mapping[str, int] | None = None,
+    turn: SearchTurn = FIRST_TURN,
     is_late: IsLate = never,
 ) -> SearchResult:
     """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
     occupants.refresh()
-    cluster = occupants.cluster
     budget = SearchBudget(steps=settings.steps + MEMBER_STEPS * preemptor.count, is_late=is_late)
-    messages: list[str] = []
-    unfinished: dict[str, int] = {}
-    steps, placements, retry_at = 0, 0, inf
-
-    def search(rights: Rights, budget: SearchBudget, skip: int) -> Victims | NoVictims:
-        nonlocal steps, placements
-        with cluster.statement() as statement:
-            trials = Trials(cluster, statement, preemptor.pods, budget)
-            found = VictimSearch(occupants, preemptor, rights, trials, settings.budgets, now).run(skip)
-        steps, placements = steps + trials.steps, placements + trials.placements
-        return found
-
+    searches = _Searches(occupants, preemptor, settings.budgets, now, budget, turn)
+    failures: dict[str, NoVictims] = {}
     for rights in (one for one in _rights(occupants, preemptor, settings) if one.is_relevant):
         if (refused := _ineligible(preemptor, now)) is not None:
             return refused
-        if rights.refusal:
-            messages.append(f"{rights.title}: {rights.refusal}")
-            continue
-        found = search(rights, budget, (searched or {}).get(rights.title, 0))
+        found = NoVictims(message=rights.refusal) if rights.refusal else searches.under(rights)
         if isinstance(found, Victims):
-            if type(rights) is Reclaim and not rights.is_sparing(found.units):
-                more = SearchBudget(steps=min(budget.steps, SPARING_STEPS + 3 * steps), is_late=is_late)
-                sparing = search(SparingReclaim(occupants, preemptor), more, 0)
-                found = sparing if isinstance(sparing, Victims) and _is_no_worse(sparing, found) else found
-            return SearchResult(victims=found, steps=steps, placements=placements)
-        messages.append(f"{rights.title}: {found.message}")
-        retry_at = min(retry_at, found.retry_at)
-        if found.searched:
-            unfinished[rights.title] = found.searched
+            return SearchResult(victims=found, steps=searches.steps, placements=searches.placements)
+        failures[rights.title] = found
+    # One that took several turns stays at its end. If it started over, two of them might never end in the same turn.
+    searched = {title: one.searched for title, one in failures.items() if one.is_cut or title in turn.searched}
     return SearchResult(
-        message="; ".join(messages), retry_at=retry_at, searched=unfinished, steps=steps, placements=placements
+        message="; ".join(f"{title}: {one.message}" for title, one in failures.items()),
+        retry_at=min((one.retry_at for one in failures.values()), default=inf),
+        searched=searched if any(one.is_cut for one in failures.values()) else {},
+        steps=searches.steps,
+        placements=searches.placements,
     )
+
+
+class _Searches(msgspec.Struct):
+    """The searches of one turn, and what they have cost."""
+
+    occupants: Occupants
+    preemptor: Preemptor
+    policy: BudgetPolicy
+    now: float
+    budget: SearchBudget
+    turn: SearchTurn
+    steps: int = 0
+    placements: int = 0
+
+    def under(self, rights: Rights) -> Victims | NoVictims:
+        """Return the victims under one kind of rights."""
+        limit = self.budget.steps
+        if isinstance(rights, Consolidate) and self.preemptor.count == 1:
+            # In a fragmented cluster every pod tries this first, mostly in vain.
+            limit //= SMALLEST_PART
+        found = self._run(rights, limit, self.turn.searched.get(rights.title, 0))
+        if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):
+            return found
+        limit = min(limit, SPARING_STEPS + 3 * self.steps)
+        sparing = self._run(SparingReclaim(self.occupants, self.preemptor), limit, 0)
+        return sparing if isinstance(sparing, Victims) and _is_no_worse(sparing, found) else found
+
+    def _run(self, rights: Rights, limit: int, skip: int) -> Victims | NoVictims:
+        cluster, budget = self.occupants.cluster, self.budget
+        share = max(budget.steps // self.turn.jobs - self.steps, budget.steps // SMALLEST_PART)
+        with cluster.statement() as statement:
+            trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
+            search = VictimSearch(self.occupants, self.preemptor, rights, trials, self.policy, self.now)
+            found = search.run(skip, share)
+        self.steps += search.steps
+        self.placements += trials.placements
+        return found
 
 
 def _is_no_worse(sparing: Victims, first: Victims) -> bool:

@@ -36,6 +36,11 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether a queue's limit refused it, so that victims on any node could help."""
 
     @property
+    def uid(self) -> str:
+        """The lowest UID among its pods."""
+        return min(pod.metadata.uid for pod in self.pods)
+
+    @property
     def signature(self) -> Hashable:
         """A value that is equal for jobs whose searches give the same result."""
         job, pod = self.job, self.pods[0]

@@ -9,10 +9,12 @@ from math import inf
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.protection import asks_to_stay
+from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.model.bindrequests import CONSOLIDATE
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
-from dra_scheduling.victims.bounds import RoomBound
+from dra_scheduling.topology.domains import Domains
+from dra_scheduling.victims.bounds import NOT_HELPFUL, RoomBound
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
@@ -23,6 +25,8 @@ OVERDUE_SECONDS = 30.0
 BIND_SECONDS = 2.0
 LIMIT_VICTIMS = 32
 """For each pod that a limit refuses, so many pods on other nodes are candidates."""
+COUNT_STEPS = 5
+"""What it costs to count one node."""
 Domain = Collection[str]
 
 
@@ -40,6 +44,7 @@ class Candidates:
         """When the first protection ends by itself."""
         self.is_complete = True
         """Whether no possible victim is left out."""
+        self.steps = 0
         self._anywhere = [one for one in self._holders_for_any_node() if one.standing in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
@@ -61,9 +66,8 @@ class Candidates:
 
     def units(self, nodes: Domain) -> list[Unit]:
         """Return the units that may go and could make room on these nodes, the first victim first."""
-        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
         found = []
-        for unit in units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods]):
+        for unit in self._units(nodes):
             if why := self._protection(unit):
                 self.protect(unit, why)
             else:
@@ -125,10 +129,14 @@ class Candidates:
             else:
                 self.refused.append(((node,), known))
         heapq.heapify(heap)
+        terms = terms_of_class(self._preemptor.classes[0]).values()
         while heap:
             cost, node = heapq.heappop(heap)
             if node in counted:
-                yield cost, (node,)
+                if any(self._stays_closed(term, node) for term in terms):
+                    self.refused.append(((node,), NOT_HELPFUL))
+                else:
+                    yield cost, (node,)
                 continue
             found = counted[node] = self._least_cost((node,))
             if isinstance(found, Cost):
@@ -136,10 +144,18 @@ class Candidates:
             else:
                 self.refused.append(((node,), found))
 
+    def _stays_closed(self, term: Domains, node: str) -> bool:
+        """Whether affinity or spread keeps the pod off the node, and counts none of the pods that could go for it."""
+        if term.open_among(self._cluster.topology.nodes.bits[node]):
+            return False
+        self.steps += COUNT_STEPS
+        return not any(term.selects(one.pod) for unit in self._units((node,)) for one in unit.occupants)
+
     def _first_victim(self, node: str) -> Cost:
         return self._cheapest(self._local((node,)), 1)
 
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
+        self.steps += COUNT_STEPS * len(nodes)
         bound, tiers = RoomBound(self._occupants, self._preemptor.demands[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
         if bound.is_met:
@@ -162,6 +178,10 @@ class Candidates:
         jobs = max(count - sum(map(self._occupants.has_other_members, pods)), 0)
         priorities = sum(sorted([one.standing.priority for one in pods])[:count])
         return Cost(0, tier, count, jobs, priorities, -sorted([one.started for one in pods])[-count])
+
+    def _units(self, nodes: Domain) -> list[Unit]:
+        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
+        return units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods])
 
     def _local(self, nodes: Domain) -> list[Occupant]:
         return [one for node in nodes for one in self._occupants.on[node] if one.standing in self._tiers]

@@ -21,8 +21,6 @@ from dra_scheduling.victims.victim_candidates import Candidates, Domain
 
 COMPARED_DOMAINS = 8
 """The search ends after so many domains with a solution, even if the bounds leave room for a better one."""
-MOVE_BUDGET_DIVISOR = 10
-"""In a fragmented cluster every pod tries consolidation first, mostly in vain, so that gets fewer steps."""
 UNIT_STEPS = 10
 SHOWN = 4
 NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
@@ -44,11 +42,12 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
-    """Why none were found. If the budget ended, the next search skips the first `searched` domains."""
+    """Why none were found. If it `is_cut` short, there are more domains than the first `searched`."""
 
     message: str
     retry_at: float = inf
     searched: int = 0
+    is_cut: bool = False
 
 
 class VictimSearch:
@@ -68,29 +67,38 @@ class VictimSearch:
         self._on = occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
-        if self._is_moving and preemptor.count == 1:
-            trials.limit //= MOVE_BUDGET_DIVISOR
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
         self._is_proof = preemptor.is_monotone and self._candidates.is_complete
 
-    def run(self, skip: int = 0) -> Victims | NoVictims:
-        """Return the cheapest victims that were found, leaving out the first `skip` domains."""
+    @property
+    def steps(self) -> int:
+        """What the search has cost. Counting is outside of the budget, or it would leave none in a large cluster."""
+        return self._trials.steps + self._candidates.steps
+
+    def run(self, skip: int, share: int) -> Victims | NoVictims:
+        """Return the cheapest victims that were found, leaving out the first `skip` domains.
+
+        Without any after `share` steps, no further domain is begun.
+        """
         found: list[Victims] = []
-        domains = islice(self._candidates.domains(), skip, None)
+        searched = skip
         self._is_proof &= not skip
-        for number, (least, nodes) in enumerate(domains, skip):
-            is_enough = sum(not one.violating for one in found) >= COMPARED_DOMAINS or self._trials.is_spent
-            if found and (is_enough or min(one.cost for one in found) <= least):
-                break
-            if is_enough:
-                return self._failure(searched=number)
+        for least, nodes in islice(self._candidates.domains(), skip, None):
+            if found:
+                is_enough = sum(not one.violating for one in found) >= COMPARED_DOMAINS or self._trials.is_spent
+                if is_enough or min(one.cost for one in found) <= least:
+                    break
+            elif self._trials.is_spent or self._trials.steps >= share:
+                self._is_proof = False
+                return msgspec.structs.replace(self._failure(searched), is_cut=searched > 0)
+            searched += 1
             result = self._in_domain(nodes, least)
             if isinstance(result, Victims):
                 found.append(result)
             else:
                 self._candidates.refused.append((nodes, result))
         if not found:
-            return self._failure()
+            return self._failure(searched)
         best = min(found, key=lambda one: one.cost)
         return msgspec.structs.replace(best, spared=self._candidates.spared(best.pods, best.cost.tier))
 
@@ -198,7 +206,7 @@ class VictimSearch:
             moves=moves,
         )
 
-    def _failure(self, searched: int = 0) -> NoVictims:
+    def _failure(self, searched: int) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
         if self._is_proof and not trials.is_undecided and not trials.is_spent:
             folded = fold(refusal for _, refusal in refused)

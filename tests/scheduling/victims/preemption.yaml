@@ -41,6 +41,10 @@
   nodes: {a: {labels: {zone: z}}}
   pods: {l1: {runs: a, started: 1}, l2: {runs: a, anti: [{by: zone, of: &web {app: web}}]}, h: {priority: 9, labels: *web}}
   victims: [l2]
+- name: anti-affinity on another node of the zone costs no victim
+  nodes: {a: {labels: {zone: z}}, b: {labels: {zone: z}, taints: ["k=v:NoSchedule"]}}
+  pods: {l1: {runs: a}, l2: {runs: b, anti: [{by: zone, of: *web}]}, h: {priority: 9, labels: *web}}
+  says: "preemption: no victims found"
 - name: spread is met by an eviction
   nodes: {a: {labels: {zone: z1}}, x: {cpu: 1, labels: {zone: z2}}}
   pods:

@@ -1,0 +1,85 @@
+"""Keeps searches that find no victims from taking up the loop, however many jobs repeat them.
+
+A search runs in an open statement, so no event can be taken in halfway. It stops between two domains instead, and
+pauses. The more jobs pause, the shorter their searches and the longer their pauses.
+"""
+
+from collections.abc import Hashable, Mapping
+from math import inf
+
+from msgspec import field
+from msgspec.structs import replace
+
+from dra_scheduling.model.base import Value
+from dra_scheduling.victims.actions import SearchResult, SearchTurn
+from dra_scheduling.victims.preemptor import Preemptor
+
+STEPS_PER_SECOND = 20_000
+"""What the repeated searches of all jobs may take together, about a fifth of the time."""
+SHORTEST_PAUSE_SECONDS = 1.0
+
+
+class PausedSearch(Value, frozen=True, kw_only=True):
+    """What the search for the job `searcher` said, when it may run again, and where it goes on."""
+
+    message: str
+    until: float
+    searched: dict[str, int] = field(default_factory=dict)
+    searcher: str = ""
+    retry_at: float | None = None
+    is_enforced: bool = True
+    """False for a short pause, which only counts towards the pauses of other jobs."""
+
+
+class SearchPauses:
+    """The last search in vain of each job, by `Preemptor.uid`. Equal jobs share one."""
+
+    def __init__(self, state: Mapping[str, PausedSearch]) -> None:
+        self._by_job = dict(state)
+        # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
+        self._by_signature: dict[Hashable, PausedSearch] = {}
+
+    @property
+    def state(self) -> dict[str, PausedSearch]:
+        """The state from which another one can be made."""
+        return dict(self._by_job)
+
+    def forget(self, uid: str) -> None:
+        """Forget a job that has found victims, is bound or is gone."""
+        self._by_job.pop(uid, None)
+
+    def last_result(self, preemptor: Preemptor, now: float) -> SearchResult | None:
+        """Return what the job is told during a pause; None if it may search."""
+        own = self._by_job.get(preemptor.uid)
+        if own is not None and own.is_enforced and now < own.until:
+            # Whatever has woken it is looked at after the pause.
+            return SearchResult(message=own.message, retry_at=own.until)
+        shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
+        if shared is None or shared.until <= now or self._by_job.get(shared.searcher) is not shared:
+            return None
+        self._by_job[preemptor.uid] = shared
+        return SearchResult(message=shared.message, retry_at=shared.retry_at or inf)
+
+    def next_turn(self, preemptor: Preemptor, now: float) -> SearchTurn:
+        """Return where the job's search goes on, and with how many others it shares the steps."""
+        own = self._by_job.get(preemptor.uid)
+        others = {one.searcher for one in self._by_job.values() if now < one.until} - {preemptor.uid}
+        return SearchTurn(searched={} if own is None else own.searched, jobs=1 + len(others))
+
+    def pause(self, preemptor: Preemptor, turn: SearchTurn, result: SearchResult, now: float) -> SearchResult:
+        """Start the pause after a search in vain. Return the result, with the time of the next turn."""
+        seconds = turn.jobs * result.steps / STEPS_PER_SECOND
+        retry_at = now + seconds if result.searched else result.retry_at
+        paused = self._by_job[preemptor.uid] = PausedSearch(
+            message=result.message,
+            until=now + seconds,
+            searched=result.searched,
+            searcher=preemptor.uid,
+            retry_at=retry_at if retry_at < inf else None,
+            is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
+        )
+        if paused.is_enforced:
+            for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
+                del self._by_signature[signature]
+            self._by_signature[preemptor.signature] = paused
+        return replace(result, retry_at=retry_at)
