@@ -10,9 +10,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import GPU, INFINITE, figure
-from dra_scheduling.queues.fair_shares import past_usage
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of, quantities
 from dra_scheduling.queues.queue_tree import ROOT, QueueTree
+from dra_scheduling.queues.resource_shares import past_usage
 from dra_simulator.live import objects_of
 from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError

@@ -1,7 +1,10 @@
 """Updates of dictionaries that leave no empty entries behind, so that an index is only as large as its content."""
 
-from collections.abc import Hashable
-from typing import TypeVar
+from collections.abc import Hashable, Mapping
+from typing import TYPE_CHECKING, TypeVar
+
+if TYPE_CHECKING:
+    from _typeshed import SupportsItems
 
 Key = TypeVar("Key", bound=Hashable)
 Member = TypeVar("Member", bound=Hashable)
@@ -36,3 +39,14 @@ def move_member(groups: dict[Key, set[Member]], member: Member, before: Key | No
             del groups[before]
     if now:
         groups.setdefault(now, set()).add(member)
+
+
+def plus(left: Mapping[Key, int], right: "SupportsItems[Key, int]", times: int = 1) -> dict[Key, int]:
+    """Return `left + times * right`; a sum of zero is not stored."""
+    total = dict(left)
+    for key, amount in right.items():
+        # `add_count`, inlined: this runs for every resource, figure and queue that a pod is charged to.
+        count = total[key] = total.get(key, 0) + times * amount
+        if not count:
+            del total[key]
+    return total

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
-from dra_scheduling.charges.queue_sums import ChargeEntry, QueueSums, Stage
+from dra_scheduling.charges.queue_sums import ChargeEntry, QueueSums, Stage, TouchedQueues
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 
 
@@ -26,6 +26,7 @@ class ChargeBook:
         self.last = {one.claim: one for one in last}
         self.touched_pods = set(reader.sources.placements.pods)
         self.touched_claims = {*self.last, *(one.key for one in reader.sources.claims.values())}
+        self.touched_queues = TouchedQueues()
         self.changes = 0
         """How often a sum has changed."""
         self.releases = 0
@@ -88,6 +89,8 @@ class ChargeBook:
     def _replace(
         self, key: ObjectKey, before: ChargeEntry | None, now: ChargeEntry | None, estimated: set[ObjectKey]
     ) -> None:
+        for queue in {entry.payer.queue for entry in (before, now) if entry}:
+            self.touched_queues.add(queue)
         if before == now:
             return
         self.changes += 1

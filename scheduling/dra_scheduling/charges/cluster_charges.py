@@ -1,6 +1,6 @@
 """The charges of a cluster's queues, as others read them. Without Queues nothing is kept and all figures are empty."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -37,6 +37,11 @@ class ClusterCharges:
         """A number that changes whenever a figure may have changed."""
         book = self.book()
         return self._revision + (book.changes if book else 0)
+
+    def touched_since(self, mark: int) -> tuple[int, Collection[str]]:
+        """Return the next mark, and the queues whose own pods or claims may have changed under the present tree."""
+        book = self.book()
+        return book.touched_queues.since(mark) if book else (0, ())
 
     def total(self) -> Amounts:
         """Return the cluster's capacity, less what pods of other schedulers take. It is never negative."""

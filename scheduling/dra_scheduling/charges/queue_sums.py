@@ -1,9 +1,12 @@
 """The sums of charge entries by queue, each queue together with its descendants."""
 
+from collections import OrderedDict
 from collections.abc import Mapping
 from enum import IntEnum, auto
+from itertools import takewhile
 from typing import NamedTuple
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
@@ -55,6 +58,23 @@ FIGURES = {
 _Sums = dict[tuple[str, Figure], Amounts]
 
 
+class TouchedQueues:
+    """Queues in the order of their last touch. Each reader keeps a mark of how far it has read."""
+
+    def __init__(self) -> None:
+        self._mark = 0
+        self._marks = OrderedDict[str, int]()
+
+    def add(self, queue: str) -> None:
+        """Note that an entry of the queue was derived again."""
+        self._marks[queue] = self._mark = self._mark + 1
+        self._marks.move_to_end(queue)
+
+    def since(self, mark: int) -> tuple[int, list[str]]:
+        """Return the next mark, and the queues that were touched after this one."""
+        return self._mark, list(takewhile(lambda queue: self._marks[queue] > mark, reversed(self._marks)))
+
+
 class QueueSums:
     """Figures by queue. An entry costs O(depth of its queue), and amounts that were returned never change."""
 
@@ -66,7 +86,7 @@ class QueueSums:
     def get(self, queue: str, figure: Figure) -> Amounts:
         """Return a figure of the queue and its descendants."""
         own, below = self._own.get((queue, figure), NO_AMOUNTS), self._of_descendants.get((queue, figure))
-        return _added(own, below, 1) if own and below else below or own
+        return plus(own, below) if own and below else below or own
 
     def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:
         """Sum up along another tree, given as the path from each queue to the top."""
@@ -115,17 +135,7 @@ def _request_of(entry: ChargeEntry) -> tuple[str, Amounts]:
 
 
 def _add_to(sums: _Sums, key: tuple[str, Figure], amounts: Amounts, sign: int) -> None:
-    if total := _added(sums.get(key, NO_AMOUNTS), amounts, sign):
+    if total := plus(sums.get(key, NO_AMOUNTS), amounts, sign):
         sums[key] = total
     else:
         sums.pop(key, None)
-
-
-def _added(left: Amounts, right: Amounts, sign: int) -> Amounts:
-    total = dict(left)
-    for name, amount in right.items():
-        # `add_count`, inlined: this runs for every resource, figure and ancestor of every pod.
-        count = total[name] = total.get(name, 0) + sign * amount
-        if not count:
-            del total[name]
-    return total

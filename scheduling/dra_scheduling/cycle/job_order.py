@@ -13,7 +13,8 @@ from dra_scheduling.cycle.queue import SchedulingQueue
 from dra_scheduling.cycle.queue_state import EntryState, QueueEntry
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.queues.queue_order import in_serving_order
+from dra_scheduling.queues.fair_shares import ShareTable
+from dra_scheduling.queues.queue_order import ServingOrder
 
 EARLY_REFUSALS = 20
 """After so many pods were tried ahead of their time in vain, a call tries no more of them."""
@@ -35,6 +36,10 @@ class JobOrder:
         self._delayed: dict[str, _Heap] = {}
         self._positions = JobPositions(cluster)
         self._refused_early: set[str] = set()
+        self._touched = queue.touched_queues
+        """The queues whose next job the serving order may not know."""
+        self._serving: ServingOrder | None = None
+        self._tree_revision = self._mark = 0
 
     def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
         """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.
@@ -69,6 +74,7 @@ class JobOrder:
 
     def _push(self, entry: QueueEntry, turn: JobTurn) -> None:
         entry.job_turn = turn
+        self._touched.add(turn.queue)
         heaps = self._ready if entry.state is EntryState.READY else self._delayed
         heap = heaps.setdefault(turn.queue, [])
         heapq.heappush(heap, (turn, entry.ticket, entry))
@@ -81,19 +87,34 @@ class JobOrder:
             yield heap
         if not self._queue.depth.ready or not self._ready:
             return
-
-        def next_demand(queue: str) -> Amounts | None:
-            heap = self._next_of(queue, decided)
-            return self._cluster.charges.demand(self._positions.next_pods(heap[0][2].pod)) if heap else None
-
-        queues = sorted({*self._ready, *self._delayed})
-        if len(queues) == 1:
-            while heap := self._next_of(queues[0], decided):
+        if len(self._ready) == 1 and self._delayed.keys() <= self._ready.keys():
+            (only,) = self._ready
+            while heap := self._next_of(only, decided):
                 yield heap
             return
-        for queue in in_serving_order(self._cluster.shares.current(), queues, next_demand):
+        table = self._cluster.shares.current()
+        serving = self._serving_order(table, decided)
+        while (queue := serving.first()) is not None:
+            # Also if it is passed over, which holds for this call only.
+            self._touched.add(queue)
             if heap := self._next_of(queue, decided):
                 yield heap
+            serving.update(table, {queue: self._next_demand(queue, decided)})
+
+    def _serving_order(self, table: ShareTable, decided: Container[str]) -> ServingOrder:
+        """Return the order of the previous call, with the queues ranked again that have changed since."""
+        self._mark, charged = self._cluster.charges.touched_since(self._mark)
+        queues = self._touched.union(charged)
+        self._touched.clear()
+        if self._serving is None or self._tree_revision != table.tree.revision:
+            self._serving, self._tree_revision = ServingOrder(table), table.tree.revision
+            queues = {*self._ready, *self._delayed}
+        self._serving.update(table, {queue: self._next_demand(queue, decided) for queue in sorted(queues)})
+        return self._serving
+
+    def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
+        heap = self._next_of(queue, decided)
+        return self._cluster.charges.demand(self._positions.next_pods(heap[0][2].pod)) if heap else None
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Heap:
         ready = self._settled(self._ready, queue, decided)

@@ -64,6 +64,7 @@ class SchedulingQueue:
         "_ready",
         "_tickets",
         "_timers",
+        "touched_queues",
     )
 
     def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
@@ -77,6 +78,8 @@ class SchedulingQueue:
         self._by_node_claim: dict[str, dict[str, None]] = {}
         self._counts = dict.fromkeys(EntryState, 0)
         self._tickets = 0
+        self.touched_queues: set[str] = set()
+        """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
         self._restore(state)
 
     def __len__(self) -> int:
@@ -344,6 +347,8 @@ class SchedulingQueue:
         entry.ticket = self._tickets
 
     def _leave(self, uid: str, entry: QueueEntry) -> None:
+        if entry.job_turn is not None:
+            self.touched_queues.add(entry.job_turn.queue)
         if entry.state is EntryState.WAITING:
             _take_out(self._by_wake, entry.wake, uid)
             for key in entry.claims:

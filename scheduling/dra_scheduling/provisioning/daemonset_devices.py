@@ -6,6 +6,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, admin_refusal
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements
 from dra_scheduling.cluster import Cluster
@@ -16,7 +17,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodResourceClaim
 from dra_scheduling.provisioning.host_spec import HostSpec
-from dra_scheduling.provisioning.node_allocatable_resources import OfNode, beyond, plus
+from dra_scheduling.provisioning.node_allocatable_resources import OfNode, beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.node_state import DAEMON_SET
 from dra_scheduling.template_devices import (

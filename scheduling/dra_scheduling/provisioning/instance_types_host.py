@@ -11,6 +11,7 @@ from typing import ClassVar, Self
 
 import msgspec
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import Resources
@@ -28,7 +29,7 @@ from dra_scheduling.provisioning.host_refusals import (
     host_refusal,
 )
 from dra_scheduling.provisioning.host_spec import Origin
-from dra_scheduling.provisioning.node_allocatable_resources import beyond, plus
+from dra_scheduling.provisioning.node_allocatable_resources import beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
 from dra_scheduling.provisioning.planned_volumes import HostVolumes

@@ -82,14 +82,6 @@ class OfNode:
         return found
 
 
-def plus(amounts: Mapping[str, int], more: Resources | Mapping[str, int]) -> dict[str, int]:
-    """Return the sums of amounts in base units."""
-    total = dict(amounts)
-    for name, amount in more.items():
-        total[name] = total.get(name, 0) + amount
-    return total
-
-
 def beyond(share: Resources, need: ExtendedNeed) -> Mapping[str, int]:
     """Return what is taken beyond what the pod needs whatever its devices take."""
     return {name: amount - need.node.get(name) for name, amount in share.items()}

@@ -12,6 +12,7 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
@@ -25,7 +26,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.daemonset_devices import Daemons, Reserved
 from dra_scheduling.provisioning.host_labels import HostLabels
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin, PlannedHost
-from dra_scheduling.provisioning.node_allocatable_resources import OfNode, plus
+from dra_scheduling.provisioning.node_allocatable_resources import OfNode
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.plan_topology import PlanTopology
 from dra_scheduling.provisioning.planned_volumes import HostVolumes

@@ -1,6 +1,6 @@
 """Amounts of the resources that queues share, and the interface to what is charged."""
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from types import MappingProxyType
 from typing import Protocol
 
@@ -46,6 +46,9 @@ class QueueCharges(Protocol):
     def revision(self) -> int:
         """A number that changes whenever a request or the total may have changed."""
 
+    def touched_since(self, mark: int, /) -> tuple[int, Collection[str]]:
+        """Return the next mark, and the queues whose own pods or claims may have changed under the present tree."""
+
     def total(self) -> Amounts:
         """Return the cluster's capacity, less what pods of other schedulers take."""
 
@@ -60,14 +63,6 @@ class QueueCharges(Protocol):
 
     def requested(self, queue: str, /) -> Amounts:
         """Return what is staying plus what pending pods ask for."""
-
-
-def plus(left: Amounts, right: Amounts, times: int = 1) -> dict[str, int]:
-    """Return `left + times * right`."""
-    total = dict(left)
-    for name, amount in right.items():
-        total[name] = total.get(name, 0) + times * amount
-    return total
 
 
 def granule(resource: str) -> int:

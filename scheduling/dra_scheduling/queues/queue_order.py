@@ -1,71 +1,82 @@
 """Which queue is served next, and which one gives up a job next. Both are decided level by level, from the top."""
 
 import heapq
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from typing import TypeVar
 
-from dra_scheduling.queues.amounts import Amounts, plus
+from dra_scheduling.basics.mappings import exchange, plus
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_tree import QueueTree
 
 T = TypeVar("T")
 Rank = tuple[float, ...]
+_Entry = tuple[Rank, str, str]
+"""A rank, the queue that has won so far, and the queue at or above it that has this rank."""
 
 
 class _Tournament:
     """One heap of children for every parent. A change in one queue costs O(log n) on each level above it."""
 
-    def __init__(self, tree: QueueTree, queues: Iterable[str], rank: Callable[[str, str], Rank]) -> None:
-        """`rank` is given a queue, and the queue at or below it that has won so far. The lowest rank wins."""
-        self._rank = rank
-        self._tree = tree
-        self._heaps: dict[tuple[str, ...], list[tuple[Rank, str]]] = {}
-        for queue in queues:
-            # In its own heap, too: a queue that was given children may still have pods.
-            self._heaps[tree.path(queue)] = [((), queue)]
-        paths = {path[level:] for path in self._heaps for level in range(len(path))}
-        self._entrants = Counter([*self._heaps, *(path[1:] for path in paths)])
-        """The most entries that each heap can have. A queue without a rival needs no rank."""
-        for path in sorted(paths, key=len, reverse=True):
-            self._promote(path)
+    def __init__(self, tree: QueueTree, players: Container[str], rank: Callable[[str, str], Rank]) -> None:
+        """`rank` is given a queue, and the player at or below it that has won so far. The lowest rank wins."""
+        self._tree, self._players, self._rank = tree, players, rank
+        self._heaps: dict[tuple[str, ...], list[_Entry]] = defaultdict(list)
+        self.entries: dict[str, _Entry] = {}
+        """Of the players and their ancestors. Whatever else is in a heap is outdated."""
 
-    @property
-    def winner(self) -> str | None:
-        top = self._heaps.get(())
-        return top[0][1] if top else None
+    def winner(self, below: tuple[str, ...] = ()) -> str | None:
+        heap = self._heaps.get(below)
+        while heap and self.entries.get(heap[0][2]) is not heap[0]:
+            heapq.heappop(heap)
+        return heap[0][1] if heap else None
 
-    def retire(self, winner: str) -> None:
-        heapq.heappop(self._heaps[self._tree.path(winner)])
-        self.replay(winner)
-
-    def replay(self, winner: str) -> None:
-        path = self._tree.path(winner)
-        for level in range(len(path)):
-            heapq.heappop(self._heaps[path[level + 1 :]])
-            self._promote(path[level:])
-
-    def _promote(self, path: tuple[str, ...]) -> None:
-        if heap := self._heaps[path]:
-            best, rivals = heap[0][1], self._heaps.setdefault(path[1:], [])
-            heapq.heappush(rivals, (self._rank(path[0], best) if self._entrants[path[1:]] > 1 else (), best))
+    def replay(self, queues: Iterable[str]) -> None:
+        """Follow queues that have joined or left the players, or whose rank has changed."""
+        for queue in self._tree.with_ancestors(queues):
+            path = self._tree.path(queue)
+            # A queue that was given children may still have pods.
+            best = queue if queue in self._players else self.winner(path)
+            if best is None:
+                self.entries.pop(queue, None)
+                continue
+            heap = self._heaps[path[1:]]
+            entry = self.entries[queue] = self._rank(queue, best), best, queue
+            heapq.heappush(heap, entry)
+            if len(heap) > 2 * len(self.entries):
+                heap[:] = sorted(one for one in heap if self.entries.get(one[2]) is one)
 
 
-def in_serving_order(
-    table: ShareTable, queues: Iterable[str], next_demand: Callable[[str], Amounts | None]
-) -> Iterator[str]:
-    """Yield the queue whose next job is to be decided, until none has one. Decide the job before asking again.
+class ServingOrder:
+    """The queues that have a job to decide. It holds while the tree stays the same.
 
-    `next_demand` returns what a queue's next job asks for, None if there is no job. First come queues that stay within
-    their quota with that job, then those within their fair share, then higher priority, lower dominant share with and
-    without the job, the smaller entitlement, the older queue.
+    First come queues that stay within their quota with their next job, then those within their fair share, then higher
+    priority, lower dominant share with and without the job, the smaller entitlement, the older queue.
     """
-    demands = {queue: demand for queue in queues if (demand := next_demand(queue)) is not None}
 
-    def rank(queue: str, leaf: str) -> Rank:
+    def __init__(self, table: ShareTable) -> None:
+        self._table = table
+        self._demands: dict[str, Amounts] = {}
+        self._tournament = _Tournament(table.tree, self._demands, self._rank)
+
+    def first(self) -> str | None:
+        """Return the queue whose next job is to be decided, None if no queue has one."""
+        return self._tournament.winner()
+
+    def update(self, table: ShareTable, demands: Mapping[str, Amounts | None]) -> None:
+        """Follow the shares, and the queues whose charges or next job have changed: what that asks for, or None."""
+        before, self._table, ranked = self._table, table, self._tournament.entries
+        for queue, demand in demands.items():
+            exchange(self._demands, queue, demand)
+        moved = () if table is before else table.moved_since(before, ranked) if table.total == before.total else ranked
+        self._tournament.replay((*demands, *moved))
+
+    def _rank(self, queue: str, leaf: str) -> Rank:
+        table, demand = self._table, self._demands[leaf]
         held, entitled = table.charges.staying(queue), table.entitled(queue)
-        then = plus(held, demands[leaf])
-        wanted = {name: then[name] for name, amount in demands[leaf].items() if amount}
+        then = plus(held, demand)
+        wanted = {name: then[name] for name, amount in demand.items() if amount}
         return (
             _exceeds(wanted, table.deserved(queue)),
             _exceeds(wanted, entitled),
@@ -75,15 +86,6 @@ def in_serving_order(
             *entitled.values(),
             table.tree.age(queue),
         )
-
-    tournament = _Tournament(table.tree, demands, rank)
-    while (winner := tournament.winner) is not None:
-        yield winner
-        if (demand := next_demand(winner)) is None:
-            tournament.retire(winner)
-        else:
-            demands[winner] = demand
-            tournament.replay(winner)
 
 
 def in_victim_order(
@@ -105,17 +107,18 @@ def in_victim_order(
 
     left = {queue: iter(own) for queue, own in units.items()}
     tournament = _Tournament(tree, left, rank)
-    while len(left) > 1 and (winner := tournament.winner) is not None:
+    tournament.replay(left if len(left) > 1 else ())
+    while len(left) > 1 and (winner := tournament.winner()) is not None:
         unit = next(left[winner], None)
         if unit is None:
             del left[winner]
-            tournament.retire(winner)
+            tournament.replay((winner,))
             continue
         amounts = amounts_of(unit)
         yield unit
         for name in tree.path(winner):
             held[name] = plus(held[name], amounts, -1)
-        tournament.replay(winner)
+        tournament.replay((winner,))
     for rest in left.values():
         yield from rest
 

@@ -1,6 +1,6 @@
 """The cluster's queues as a tree. It is rebuilt at the first question after a spec has changed."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
 from dra_scheduling.model.queues import USAGE_NAME, Queue, QueueUsage
@@ -98,6 +98,11 @@ class QueueTree:
         return self._links.paths
 
     @property
+    def ages(self) -> Mapping[str, int]:
+        """The `age` of every queue."""
+        return self._links.ages
+
+    @property
     def device_resources(self) -> Mapping[str, DeviceResource]:
         """The device resources that queues define, by name. Of two definitions the older queue's holds."""
         return self._links.device_resources
@@ -110,6 +115,11 @@ class QueueTree:
     def path(self, queue: str) -> tuple[str, ...]:
         """Return the queue and its ancestors, the top one last."""
         return self._links.paths.get(queue) or (queue,)
+
+    def with_ancestors(self, queues: Iterable[str]) -> list[str]:
+        """Return the queues and all above them, each once, children before their parents."""
+        depths = {name: len(path) - level for path in map(self.path, queues) for level, name in enumerate(path)}
+        return sorted(depths, key=depths.__getitem__, reverse=True)
 
     def children(self, queue: str) -> Sequence[str]:
         """Return the queues that name this one as their parent, oldest first."""

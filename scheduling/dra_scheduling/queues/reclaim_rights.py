@@ -9,8 +9,9 @@ from collections.abc import Mapping
 
 import msgspec
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure, plus
+from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
@@ -82,7 +83,7 @@ class ReclaimRights:
         own, other = self._pairs[victim.queue]
         last = _last_part(victim)
         rests = plus(plus(other.held, taken, -1), victim.amounts, -1)
-        left = {name: rests[name] + last[name] for name in self._at_stake(victim)}
+        left = {name: rests.get(name, 0) + last.get(name, 0) for name in self._at_stake(victim)}
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
             return _refusal("WithinQuota", f"queue {other.name} has nothing above its quota left to reclaim")
@@ -91,7 +92,7 @@ class ReclaimRights:
         }
         if all(amount <= own.deserved[name] for name, amount in wanted.items()):
             return None
-        after = {name: rests[name] for name in over if left[name] > other.entitled[name]}
+        after = {name: rests.get(name, 0) for name in over if left[name] > other.entitled[name]}
         if not after:
             return _refusal("WithinFairShare", f"queue {other.name} has nothing above its fair share left to reclaim")
         # An earlier victim that fits into the quota again could evict the reclaimer, which is above its own.

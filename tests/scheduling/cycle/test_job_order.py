@@ -1,13 +1,15 @@
 """The loop serves queues by their shares, whatever the size of its batches and the state of its back-offs."""
 
 from collections import Counter
+from random import Random
 
 import pytest
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
+from dra_cases.call_counts import calls_of
 from dra_cases.queue_tables import queue
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, ObjectRemoved, WriteResult
 from dra_scheduling.cycle.queue import PROMPT_TRIES
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
@@ -36,10 +38,14 @@ class Loop:
             self.scheduler.observe(ObjectChanged(value), NOW)
 
     def remove(self, name: str) -> None:
+        self.objects = [one for one in self.objects if one.metadata.name != name]
         self.scheduler.observe(ObjectRemoved(self.scheduler.cluster.placements.pods[ObjectKey("default", name)]), NOW)
 
     def placed(self, steps: int = 10**6) -> list[str]:
-        return [one.pod.metadata.name for one in self.scheduler.decide(NOW, steps).assignments]
+        pods = [one.pod for one in self.scheduler.decide(NOW, steps).assignments]
+        for one in pods:
+            self.scheduler.observe(BindRequestWrite(one.key, one.metadata.uid, WriteResult.DONE), NOW)
+        return [one.metadata.name for one in pods]
 
 
 def test_a_backlog_longer_than_a_batch_does_not_keep_another_queue_out() -> None:
@@ -79,6 +85,52 @@ def test_a_scheduler_made_from_the_state_goes_on_in_the_same_order() -> None:
     heir.scheduler = Scheduler(loop.scheduler.settings, objects=loop.objects, state=loop.scheduler.state)
 
     assert heir.placed() == loop.placed() != []
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_kept_shares_and_order_are_those_of_a_new_scheduler(seed: int) -> None:
+    dice, loop, heir, paths = Random(seed), Loop(30), Loop(0), ("d", "d/e", "e/a", "e/b", "d/c", "f", "g")
+
+    def any_pods(name: str) -> Json:
+        asks = {GPU: dice.randint(1, 3)}
+        return {name: pod(dice.choice("abcfg"), count=3, asks=asks, spec={"preemptionPolicy": "Never"})}
+
+    loop.add(*map(queue, paths), pods=any_pods("first"))
+    for step in range(24):
+        other = dice.choice(list(loop.scheduler.cluster.placements.pods.values()))
+        match dice.randrange(8):
+            case 0:
+                loop.add(queue(dice.choice(paths), dice.randrange(5), dice.randrange(3), dice.choice((-1, 6))))
+            case 1:
+                loop.add(nodes={"m": {"has": {GPU: dice.randrange(40)}}})
+            case 2 | 3 if step > 4:
+                loop.remove(other.metadata.name)
+            case 4:
+                loop.scheduler.observe(BindRequestWrite(other.key, other.metadata.uid, WriteResult.REFUSED), NOW)
+            case _:
+                loop.add(pods=any_pods(f"p{step}") | any_pods(f"q{step}"))
+        heir.scheduler = Scheduler(loop.scheduler.settings, objects=loop.objects, state=loop.scheduler.state)
+
+        assert loop.placed(steps=1) == heir.placed(steps=1)
+        assert loop.scheduler.state.shares == heir.scheduler.state.shares
+
+
+def calls_for_a_batch(queues: int, news: Json) -> int:
+    loop, names = Loop(1000), [f"q{number:03}" for number in range(queues)]
+    loop.add(*map(queue, names), pods={f"p{number}": pod(f"q{number % (queues or 1):03}") for number in range(300)})
+    loop.placed()
+    loop.add(pods=news)
+    return calls_of(loop.placed)
+
+
+def test_a_batch_costs_no_more_with_more_waiting_queues() -> None:
+    assert calls_for_a_batch(300, {}) < 1.05 * calls_for_a_batch(20, {}) < 2.7 * calls_for_a_batch(0, {})
+
+
+def test_a_new_request_costs_the_other_waiting_queues_only_a_look_at_their_shares() -> None:
+    news = {"new": pod("q000")}
+
+    assert calls_for_a_batch(300, news) < calls_for_a_batch(20, news) + 3 * 300
 
 
 def test_a_pod_starts_when_its_queue_is_created() -> None:

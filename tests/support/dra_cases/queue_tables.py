@@ -3,9 +3,10 @@
 from collections.abc import Mapping
 from typing import Any
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.queues import Queue, QueueResource, QueueResources, QueueSpec, QueueUsage
-from dra_scheduling.queues.amounts import Amounts, plus
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.queues.queue_tree import QueueTree
 from kube_cel.quantity import NANO_PER_UNIT
@@ -47,6 +48,9 @@ class GivenCharges:
         for sums, figures in ((self._held, held), (self._requested, held), (self._requested, pending)):
             for leaf, units in figures.items():
                 sums.update({name: plus(sums.get(name, {}), nano(units)) for name in tree.path(leaf)})
+
+    def touched_since(self, mark: int) -> tuple[int, list[str]]:
+        return self.revision, [] if mark == self.revision else list(self._requested)
 
     def total(self) -> Amounts:
         return self._total
