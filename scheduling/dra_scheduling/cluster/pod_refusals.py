@@ -39,8 +39,7 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
 
 def nodes_that_may_help(cluster: Cluster, pod: Pod, changes: Mapping[str, ClusterEvent]) -> Iterator[str]:
     """Yield the nodes that could take the pod after changes of these kinds, by node, as they were last judged."""
-    resolved = usable_claims(cluster, pod)
-    pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+    pod_class = present_class(cluster, pod)
     if not isinstance(pod_class, Refusal):
         yield from (node for node, change in changes.items() if pod_class.ranking.may_be_changed(node, change))
 
@@ -57,3 +56,9 @@ def _sharing_refusal(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> Re
             message = f"ResourceClaim {item.claim.key} has a part of a node's own resources, which pods cannot share"
             return Refusal(reason="ClaimNotShareable", message=message, wake=ClusterEvent.CLAIMS)
     return None
+
+
+def present_class(cluster: Cluster, pod: Pod) -> PodClass | Refusal:
+    """Return the pod's class with its claims as they are now, or why no node can take it."""
+    resolved = usable_claims(cluster, pod)
+    return resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)

@@ -26,7 +26,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import keeper_of
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
-from dra_scheduling.victims.preemptor import next_step
+from dra_scheduling.victims.preemptor import Refused, next_step, refused_among
 from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
@@ -140,20 +140,23 @@ class JobTurns:
             found = promises.after_turn(held, found)
         if not found or isinstance(found[0], Assignment):
             return found, steps
-        refused = [one for one in found if isinstance(one, Unschedulable)]
+        refused = refused_among(self.cluster, found)
         if not self._may_evict(refused, now):
             return found, steps
         searched, more = self._preemption.search(refused, now, budget.is_late)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
-    def _may_evict(self, refused: Sequence[Unschedulable], now: float) -> bool:
+    def _may_evict(self, refused: Sequence[Refused], now: float) -> bool:
         if not any(map(self._preemption.may_help, refused)):
             return False
         if self._provisioner is None:
             return True
         if any(keeper_of(self.cluster, one.pod) for one in refused):
             return False
-        return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
+        # No nodes are planned for a job whose search ran out of steps.
+        if self._preemption.settings.prefer is Prefer.EVICT or not isinstance(refused[0], Unschedulable):
+            return True
+        return self._provisioner.has_given_up(refused[0], now)
 
     def _hints(self, pod: Pod) -> NodeHints:
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)

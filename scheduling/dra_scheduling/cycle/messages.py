@@ -55,7 +55,7 @@ def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
     return Unschedulable(pod=pod, message=message, reasons=(reason,), wake=wake)
 
 
-def is_tied_to_plan(outcome: Unschedulable) -> bool:
+def is_tied_to_plan(outcome: Unschedulable | OutOfBudget) -> bool:
     """Whether nothing but a plan keeps the pod from a node."""
     return any(one.reason == TIED_TO_PLAN for one in outcome.reasons)
 

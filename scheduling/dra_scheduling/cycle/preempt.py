@@ -12,10 +12,10 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.messages import is_tied_to_plan
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
-from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.assignments import Outcome
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, Refused, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.victim_search import Victims
 
@@ -38,7 +38,7 @@ class Preemption:
         """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
         self._results.clear()
 
-    def may_help(self, outcome: Unschedulable) -> bool:
+    def may_help(self, outcome: Refused) -> bool:
         """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
         cluster, jobs = self._cluster, self._cluster.jobs
         lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
@@ -50,7 +50,7 @@ class Preemption:
             and not is_tied_to_plan(outcome)
         )
 
-    def search(self, refused: Sequence[Unschedulable], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
+    def search(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
         """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None:
@@ -59,6 +59,8 @@ class Preemption:
         self.promises.has_released |= self.promises.moves.expire(now)
         result = self._result(preemptor, now, is_late)
         if result.victims is not None:
+            # Nothing else would wake a gang for which the search found a place that is free already.
+            self.promises.has_released |= not result.victims.pods
             return self.promises.make(preemptor.pods, result.victims, now), result.steps + PROMISE_STEPS
         if result.retry_at < inf:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
@@ -90,6 +92,8 @@ class Preemption:
 def _report(found: Victims) -> str:
     nodes = in_short(sorted({one.node for one in found.assignments}), SHOWN_VICTIMS)
     names = sorted(str(one.pod.key) for one in found.pods if not one.is_leaving)
+    if not found.pods:
+        return f"the search for victims found free room on {nodes}, but DRA_EVICTION is report"
     if not names:
         return f"it fits on {nodes} once terminating pods are gone"
     victims = in_short(names, SHOWN_VICTIMS)

@@ -1,6 +1,6 @@
 """Places a job in an open statement: what it lacks to its minimum, or nothing."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 import msgspec
 from msgspec.structs import replace
@@ -8,9 +8,11 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import HintsOf, decide_pod, no_hints, waiting
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, decide_pod, no_hints, waiting
+from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
@@ -50,8 +52,7 @@ def place_job(
     `pods` are pending members of one job. What was promised to them is free for this, and is tried first. After a
     refusal the statement is as it was.
     """
-    job, start = cluster.jobs.group_of(pods[0]), trial.checkpoint()
-    step = NextStep(cluster, job, pods) if job is not None and job.is_gang and job.fault is None else None
+    step, start = _step_of(cluster, pods), trial.checkpoint()
     own = {pod.key: hints(pod) for pod in (step.pods if step else pods[:1])}
     promised = [
         (pod, plan) for pod in pods if pod.key in own and (plan := cluster.placements.promise_of(pod.metadata.uid))
@@ -73,6 +74,31 @@ def place_job(
     if found.refusals:
         trial.rollback(start)
     return found
+
+
+def room_check(
+    cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, within: Collection[str]
+) -> Callable[[], bool]:
+    """Return a function that says whether a gang passes the first proof of `place_job`, as the statement is by then.
+
+    The members are sorted into kinds only once, which is most of what such a refusal costs.
+    """
+    step, nodes = _step_of(cluster, pods), cluster.topology.nodes.known(within)
+    if step is None or isinstance(root := step.shortfall({pod.key: NO_HINTS for pod in pods}), Refusal):
+        return lambda: True
+
+    def may_fit() -> bool:
+        if any(present_class(cluster, kind.pods[0]) is not kind.pod_class for kind in step.kinds):
+            return True
+        gang = PartialGang(cluster, trial, step, root, budget)
+        return not room_shortage(gang, root, nodes) or _is_undecided(gang, nodes)
+
+    return may_fit
+
+
+def _step_of(cluster: Cluster, pods: Sequence[Pod]) -> NextStep | None:
+    job = cluster.jobs.group_of(pods[0])
+    return NextStep(cluster, job, pods) if job is not None and job.is_gang and job.fault is None else None
 
 
 def _search(

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.bounds import RoomBound
+from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE, Cost, Unit, occupants_of
 
@@ -30,27 +31,24 @@ class Solution(NamedTuple):
 class DomainSearch:
     """Remembers which sets were tried in one domain. Units are always passed in order, the first victim first."""
 
-    def __init__(self, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound]) -> None:
-        self._trials, self._nodes, self._bounds = trials, nodes, bounds
+    def __init__(
+        self, preemptor: Preemptor, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound]
+    ) -> None:
+        self._preemptor, self._trials, self._nodes, self._bounds = preemptor, trials, nodes, bounds
         self._counted: set[Unit] = set()
-        self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {frozenset(): ()}
+        self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {} if preemptor.is_undecided else {frozenset(): ()}
 
     def unmet_bound(self, units: Iterable[Unit]) -> RoomBound | None:
         """Return a bound that proves these units to be too few."""
-        wanted = set(units)
-        self._restore(self._counted - wanted)
-        self._release(wanted - self._counted)
+        self._count_only(units)
         return next((bound for bound in self._bounds if not bound.is_met), None)
 
     def placement(self, units: Sequence[Unit]) -> tuple[Assignment, ...]:
         """Return the job's placement with exactly these units gone, empty if there is none."""
-        if self.unmet_bound(units):
-            return ()
         key = frozenset(units)
-        if key not in self._tried:
-            self._trials.evict_only(occupants_of(units))
+        if key not in self._tried and self._evict_if_enough(units):
             self._tried[key] = self._trials.place(self._nodes)
-        return self._tried[key]
+        return self._tried.get(key, ())
 
     def grow(self, units: Sequence[Unit]) -> Solution | None:
         """Return a set that makes room; None if not even all units do, or the budget is spent."""
@@ -74,22 +72,19 @@ class DomainSearch:
         return Solution([unit for unit in units if unit in chosen], self.placement(order[:size]))
 
     def shrink(self, found: Solution) -> Solution:
-        """Return the solution without the units that it does not need."""
+        """Return the solution without the units that it does not need. The end of the steps does not stop this."""
+        before = len(found.units)
         used = {one.node for one in found.assignments}
         near = [unit for unit in found.units if any(one.node in used for one in unit.occupants)]
         if len(near) < len(found.units) and (placed := self.placement(near)):
             found = Solution(near, placed)
-        self.unmet_bound(found.units)
-        for unit in reversed(found.units):
-            if not self._may_spare(unit):
-                continue
-            if self._trials.is_spent and len(used) > 1:
-                return self._shrink_by_node(found)
-            fewer = [other for other in found.units if other is not unit]
-            if placed := self.placement(fewer):
-                found = Solution(fewer, placed)
-            self.unmet_bound(found.units)
-        return found
+        if len(used) > 1 and not self._trials.has_steps_for(len(found.units)):
+            found = self._put_back_in_place(found)
+        found = self._put_back(found)
+        if self._trials.undecided or self._trials.is_late():
+            found = self._put_back_in_place(found)
+        # With affinity or spread, a pod that was put back can make another victim needless.
+        return found if self._preemptor.is_monotone or len(found.units) == before else self.shrink(found)
 
     def subsets(
         self, units: Sequence[Unit], cost: Callable[[Sequence[Unit]], Cost | None], most: int
@@ -105,22 +100,52 @@ class DomainSearch:
         priced = [(price, one) for one in sets if not self.unmet_bound(one) and (price := cost(one)) is not None]
         return [one for _, one in sorted(priced, key=lambda pair: pair[0])[:SUBSET_TRIALS]]
 
-    def _shrink_by_node(self, found: Solution) -> Solution:
-        """Put units back while each member keeps its node, which is cheap however large the gang is."""
-        kept = list(found.units)
-        for unit in reversed(found.units):
+    def _put_back(self, found: Solution) -> Solution:
+        """Put back each unit without which the job has any placement."""
+        doubtful = self._doubtful(found.units)
+        if not doubtful:
+            return found
+        self._trials.evict_only(occupants_of(found.units))
+        may_fit = self._trials.room_check(self._nodes)
+        for unit in doubtful:
+            if self._trials.is_late():
+                break
+            fewer = [other for other in found.units if other is not unit]
+            if self._evict_if_enough(fewer) and may_fit() and (placed := self.placement(fewer)):
+                found = Solution(fewer, placed)
+        return found
+
+    def _put_back_in_place(self, found: Solution) -> Solution:
+        """Put units back while each member keeps its node, which takes no search however large the gang is."""
+        kept = found.units
+        for unit in self._doubtful(found.units):
             nodes = {one.node for one in unit.occupants}
             fewer = [other for other in kept if other is not unit]
-            self._trials.evict_only(occupants_of(fewer))
-            if self._trials.still_fit(one for one in found.assignments if one.node in nodes):
+            beside = [one for one in found.assignments if one.node in nodes]
+            if self._evict_if_enough(fewer) and self._trials.still_fit(beside):
                 kept = fewer
-        placed = self.placement(kept)
+        if kept is found.units:
+            return found
+        self._trials.evict_only(occupants_of(kept))
+        placed = self._trials.place_again(self._nodes, found.assignments)
         return Solution(kept, placed) if placed else found
+
+    def _doubtful(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the units that counting does not prove to be needed, the most important first."""
+        self._count_only(units)
+        return [unit for unit in reversed(units) if self._may_spare(unit)]
+
+    def _evict_if_enough(self, units: Sequence[Unit]) -> bool:
+        """Return whether the units meet the bounds, and if so, let exactly these be gone."""
+        if self.unmet_bound(units):
+            return False
+        self._trials.evict_only(occupants_of(units))
+        return True
 
     def _guess(self, units: Sequence[Unit]) -> list[Unit]:
         """Return an irreducible set that meets the bounds."""
         if len(self._nodes) > 1:
-            self.unmet_bound(())
+            self._count_only(())
             for bound in reversed(self._bounds):
                 self._fill(bound, units)
         for unit in reversed(units):
@@ -171,6 +196,11 @@ class DomainSearch:
         is_met = all(bound.is_met for bound in self._bounds)
         self._release((unit,))
         return is_met
+
+    def _count_only(self, units: Iterable[Unit]) -> None:
+        wanted = set(units)
+        self._restore(self._counted - wanted)
+        self._release(wanted - self._counted)
 
     def _release(self, units: Iterable[Unit]) -> None:
         for unit in units:

@@ -15,9 +15,10 @@ from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.state.assignments import Outcome, OutOfBudget, Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
 
+Refused = Unschedulable | OutOfBudget
 NEVER = "Never"
 COUNTED_CLASSES = 4
 """Of a gang's classes of pods, so many get a bound of their own."""
@@ -34,6 +35,8 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """The sets of nodes of which one has to take it; None for a single pod, which has one for every node."""
     is_over_limit: bool
     """Whether a queue's limit refused it, so that victims on any node could help."""
+    is_undecided: bool
+    """Whether its placement ran out of steps, so that it might fit without any victim."""
 
     @property
     def uid(self) -> str:
@@ -80,7 +83,16 @@ def next_step(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
     return NextStep(cluster, job, pods).pods
 
 
-def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preemptor | None:
+def refused_among(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[Refused]:
+    """Return the outcomes of a job's turn that call for victims.
+
+    A single pod that ran out of steps goes on with other nodes at its next try. A gang would only start over.
+    """
+    refused = (one for one in outcomes if isinstance(one, Unschedulable | OutOfBudget))
+    return [one for one in refused if isinstance(one, Unschedulable) or cluster.jobs.job_of(one.pod).is_gang]
+
+
+def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | None:
     """Return the preemptor of a job's next step; None if too few of the pods are ready to be placed."""
     pods = next_step(cluster, [one.pod for one in refused])
     job = cluster.jobs.job_of(pods[0])
@@ -109,6 +121,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Unschedulable]) -> Preempto
         demands=tuple(demands),
         domains=_domains(cluster, job) if job.is_gang else None,
         is_over_limit=any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons),
+        is_undecided=isinstance(refused[0], OutOfBudget),
     )
 
 

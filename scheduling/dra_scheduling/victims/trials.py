@@ -1,6 +1,6 @@
 """Asks the rules whether a job fits with some pods gone, and counts what that costs."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 
 from msgspec.structs import replace
@@ -8,20 +8,22 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
-from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints
+from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.fit.evaluate import NodePlacement, find_placement
 from dra_scheduling.fit.node_host import ClaimDevices
-from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.gangs.gang_search import PLACEMENT_STEPS
+from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.victims.occupants import Occupant
 
-# In steps of the device search, by the time that they take.
 EVICTION_STEPS = 40
-PLACEMENT_STEPS = 100
+"""In steps of the device search, by the time that it takes."""
+HALVINGS = 3
+"""So often the steps of a placement are halved after one has run out of them."""
 NO_FIT = Refusal(reason="TooFewVictims", message="its pods do not fit together", wake=ClusterEvent.ROOM)
 
 
@@ -33,13 +35,18 @@ class Trials:
         self._gone: dict[Occupant, None] = {}
         self.steps, self.limit = 0, budget.steps
         self.placements = 0
-        self.is_undecided = False
-        """Whether a placement ended without an answer, so that a failure proves nothing."""
+        self.undecided = 0
+        """How many placements ended without an answer, so that a failure proves nothing."""
+        self.is_late = budget.is_late
 
     @property
     def is_spent(self) -> bool:
         """Whether the budget is used up."""
-        return self.steps >= self.limit or self._budget.is_late()
+        return self.steps >= self.limit or self.is_late()
+
+    def has_steps_for(self, placements: int) -> bool:
+        """Whether the job can be placed so often within the budget."""
+        return self.steps + placements * len(self._pods) * PLACEMENT_STEPS < self.limit
 
     @contextmanager
     def undone(self) -> Iterator[None]:
@@ -65,19 +72,30 @@ class Trials:
         """Return the job's placement on these nodes, empty if there is none. Nothing stays assumed."""
         self.placements += 1
         with self.undone():
-            return self._place(self._pods, nodes)
+            return self._place(self._pods, nodes, self._share)
 
-    def still_fit(self, assignments: Iterable[Assignment]) -> bool:
-        """Whether these pods fit on their nodes, with any devices."""
+    def place_again(self, nodes: Collection[str], before: Iterable[Assignment]) -> tuple[Assignment, ...]:
+        """Like `place`, but each member tries its earlier node first, and the clock does not count."""
+        hints = {one.pod.key: NodeHints(nominated=(one.node,)) for one in before}
+        self.placements += 1
         with self.undone():
-            for one in assignments:
-                hints = NodeHints(nominated=(one.node,), within=(one.node,))
-                outcome, steps = decide_pod(self._cluster, one.pod, self._budget, hints)
-                self.steps += steps + PLACEMENT_STEPS
-                if not isinstance(outcome, Assignment):
+            return self._place(self._pods, nodes, self._share.untimed, lambda pod: hints.get(pod.key, NO_HINTS))
+
+    def room_check(self, nodes: Collection[str]) -> Callable[[], bool]:
+        """Return a function that says whether the nodes may hold the job, for far less than a placement."""
+        return room_check(self._cluster, self._statement, self._pods, self._share, nodes)
+
+    def still_fit(self, assignments: Sequence[Assignment]) -> bool:
+        """Whether these pods fit on their nodes, with any devices. The clock does not count."""
+        # Each alone first: a rollback would also drop what the nodes have answered since the evictions.
+        if not all(map(self._on_its_node, assignments)):
+            return False
+        with self.undone():
+            for one in assignments if len(assignments) > 1 else ():
+                if (again := self._on_its_node(one)) is None:
                     return False
-                self._statement.assume(outcome)
-            return True
+                self._statement.assume(again)
+        return True
 
     def move(
         self, placed: Iterable[Assignment], victims: Sequence[Pod], nodes: Collection[str] | None = None
@@ -95,19 +113,18 @@ class Trials:
             for pods in jobs.values():
                 uids = {pod.key: pod.metadata.uid for pod in pods}
                 pending = [self._statement.recreate(pod) for pod in pods]
-                while pending and (assignments := self._place(pending, nodes)):
+                while pending and (assignments := self._place(pending, nodes, self._share)):
                     found |= {uids[one.pod.key]: one for one in assignments}
                     pending = [pod for pod in pending if uids[pod.key] not in found]
         return found
 
     def refusal(self, nodes: Collection[str]) -> Refusal:
         """Return why the job has no placement on these nodes."""
-        cluster, pod = self._cluster, self._pods[0]
-        resolved = usable_claims(cluster, pod)
-        pod_class = resolved if isinstance(resolved, Refusal) else class_of(cluster, pod, resolved)
+        cluster = self._cluster
+        pod_class = present_class(cluster, self._pods[0])
         if isinstance(pod_class, Refusal):
             return pod_class
-        if len(nodes) > 1 or self.is_undecided:
+        if len(nodes) > 1 or self.undecided:
             return NO_FIT
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
         found = find_placement(pod_class, cluster.nodes[next(iter(nodes))], devices)
@@ -115,10 +132,22 @@ class Trials:
             return NO_FIT
         return found if isinstance(found, Refusal) else found.refusal
 
-    def _place(self, pods: Sequence[Pod], nodes: Collection[str] | None) -> tuple[Assignment, ...]:
-        # One hard placement must leave steps for trying more victims, which may make it easy.
-        budget = replace(self._budget, steps=self.limit // 4)
-        found = place_job(self._cluster, self._statement, pods, budget, nodes)
+    @property
+    def _share(self) -> SearchBudget:
+        """Hard placements must leave steps for trying more victims, which may make them easy."""
+        halvings = HALVINGS if self.steps >= self.limit else min(self.undecided, HALVINGS)
+        return replace(self._budget, steps=self.limit // 4 >> halvings)
+
+    def _on_its_node(self, before: Assignment) -> Assignment | None:
+        hints = NodeHints(nominated=(before.node,), within=(before.node,))
+        outcome, steps = decide_pod(self._cluster, before.pod, self._share.untimed, hints)
+        self.steps += steps + PLACEMENT_STEPS
+        return outcome if isinstance(outcome, Assignment) else None
+
+    def _place(
+        self, pods: Sequence[Pod], nodes: Collection[str] | None, budget: SearchBudget, hints: HintsOf = no_hints
+    ) -> tuple[Assignment, ...]:
+        found = place_job(self._cluster, self._statement, pods, budget, nodes, hints)
         self.steps += max(found.steps, PLACEMENT_STEPS * (len(found.assignments) or len(pods)))
-        self.is_undecided |= any(isinstance(one, OutOfBudget) for one in found.refusals)
+        self.undecided += any(isinstance(one, OutOfBudget) for one in found.refusals)
         return found.assignments

@@ -68,7 +68,7 @@ class VictimSearch:
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
-        self._is_proof = preemptor.is_monotone and self._candidates.is_complete
+        self._is_proof = preemptor.is_monotone and not preemptor.is_undecided and self._candidates.is_complete
 
     @property
     def steps(self) -> int:
@@ -104,7 +104,7 @@ class VictimSearch:
 
     def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
         bounds = self._candidates.bounds(nodes)
-        search = DomainSearch(self._trials, frozenset(nodes), bounds)
+        search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds)
         units = self._by_budgets(self._candidates.units(bounds[0].nodes))
         self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
         if bound := search.unmet_bound(units):
@@ -138,7 +138,7 @@ class VictimSearch:
                 solution = search.grow(left)
                 if solution is None:
                     return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
-                solution = self._shrunk(search, solution)
+                solution = search.shrink(solution)
             found = self._accepted(solution)
             if isinstance(found, Victims):
                 return found
@@ -156,12 +156,6 @@ class VictimSearch:
             self._trials.steps += UNIT_STEPS * len(left)
         return NOT_TOGETHER
 
-    def _shrunk(self, search: DomainSearch, solution: Solution) -> Solution:
-        smaller = search.shrink(solution)
-        # With affinity or spread, a pod that was put back can make another victim needless.
-        is_final = self._preemptor.is_monotone or len(smaller.units) == len(solution.units)
-        return smaller if is_final else self._shrunk(search, smaller)
-
     def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
         def cost(some: Sequence[Unit]) -> Cost | None:
             found = cost_of(some, len(self._budgets.violations(occupants_of(some))))
@@ -171,7 +165,7 @@ class VictimSearch:
         for some in search.subsets(units, cost, most):
             with self._trials.undone():
                 placed = () if self._trials.is_spent else search.placement(some)
-                solution = self._shrunk(search, Solution(some, placed)) if placed else None
+                solution = search.shrink(Solution(some, placed)) if placed else None
             if solution is not None and isinstance(found := self._accepted(solution), Victims):
                 return found
         return None
@@ -208,7 +202,7 @@ class VictimSearch:
 
     def _failure(self, searched: int) -> NoVictims:
         refused, trials = self._candidates.refused, self._trials
-        if self._is_proof and not trials.is_undecided and not trials.is_spent:
+        if self._is_proof and not trials.undecided and not trials.is_spent:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
             message = f"no room even with every allowed victim gone: {in_short(texts, SHOWN, '; ')}"

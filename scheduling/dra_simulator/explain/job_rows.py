@@ -11,10 +11,9 @@ from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_simulator.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, spared_table
 from dra_simulator.output import Block, Table
@@ -75,7 +74,7 @@ def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None 
 
 
 def _search(cluster: Cluster, tried: JobPlacement, settings: EvictionSettings, now: float) -> SearchResult:
-    refused = [one for one in tried.refusals if isinstance(one, Unschedulable)]
+    refused = refused_among(cluster, tried.refusals)
     preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None
     return SearchResult() if preemptor is None else find_victims(Occupants(cluster), preemptor, settings, now)
 

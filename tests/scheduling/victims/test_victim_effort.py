@@ -1,5 +1,7 @@
 """What a search costs, in placements."""
 
+from itertools import chain, repeat
+
 import pytest
 
 from dra_builders.gpu_worlds import NOW
@@ -7,20 +9,23 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.cycle import job_turns
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.victims import actions
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 
 
-def search(world: Json, settings: EvictionSettings = DEFAULT_EVICTION) -> SearchResult:
+def search(world: Json, settings: EvictionSettings = DEFAULT_EVICTION, is_late: IsLate = never) -> SearchResult:
     cluster = VictimWorld(objects_of(world)).scheduler.cluster
     refused = [one for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Unschedulable)]
     preemptor = preemptor_of(cluster, refused)
     assert preemptor is not None
-    return find_victims(Occupants(cluster), preemptor, settings, NOW)
+    return find_victims(Occupants(cluster), preemptor, settings, NOW, is_late=is_late)
 
 
 def figures(world: Json) -> tuple[int, int]:
@@ -51,7 +56,49 @@ def test_a_large_gang_that_counting_says_nothing_about_still_gets_only_the_victi
     found = search(world, EvictionSettings(steps=0))
     assert found.victims is not None
     assert [one.pod.metadata.name[-2:] for one in found.victims.pods] == ["80"] * 24
-    assert found.placements <= 24
+    assert found.placements <= 12
+
+
+def test_a_victim_that_only_moving_a_member_spares_is_put_back_after_the_steps_have_run_out(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    names = [f"n{number:02}" for number in range(30)]
+    pods: Json = {f"{name}-{port}": {"runs": name, "ports": [port]} for name in names for port in (80, 81)}
+    # The last unit to be released makes room for three members, of which only one is needed by then.
+    pods |= {f"w{name}": {"runs": name, "ports": [80], "group": "w", "priority": 1} for name in "xyz"}
+    pods["h"] = {"count": 31, "group": "g", "priority": 9, "ports": [80]}
+    nodes = {name: {"cpu": 4} for name in names} | {name: {"cpu": 64} for name in "xyz"}
+    world = {"nodes": nodes, "pods": pods, "groups": {"g": {"min": 31}, "w": {"min": 3}}}
+    monkeypatch.setattr(actions, "MEMBER_STEPS", 0)
+    found = search(world, EvictionSettings(steps=22_000))
+    assert found.victims is not None
+    assert len(found.victims.pods) == 31
+
+
+@pytest.mark.parametrize(("small", "victims"), [(4, 2), (3, 0)], ids=["too little room", "room that it did not find"])
+def test_a_gang_whose_placement_runs_out_of_steps_evicts_what_it_needs(
+    small: int, victims: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+    nodes = {f"n{number}": {"cpu": f"{8000 + number}m"} for number in range(9)}
+    pods: Json = {f"l-{name}": {"runs": name, "cpu": 8} for name in list(nodes)[5:]}
+    pods |= {
+        name: {"count": count, "cpu": cpu, "group": "g", "priority": 9}
+        for name, count, cpu in (("a", 3, small), ("b", 5, 5))
+    }
+    world = VictimWorld(objects_of({"nodes": nodes, "pods": pods, "groups": {"g": {"min": 8}}}))
+    world.run()
+    world.finish_evictions()
+    world.run()
+    assert (len(world.victims), len(world.placed)) == (victims, 8), world.says
+
+
+def test_no_pod_is_evicted_needlessly_whenever_the_time_is_up() -> None:
+    pods: Json = {f"l{port}": {"runs": "a", "gpus": 1, "ports": [port]} for port in range(80, 84)}
+    world = {"nodes": {"a": {"gpus": 4}}, "pods": {**pods, "h": {"priority": 9, "gpus": 1, "ports": [83]}}}
+    clocks = (chain(repeat(object=False, times=looks), repeat(object=True)) for looks in range(20))
+    results = (search(world, is_late=clock.__next__).victims for clock in clocks)
+    assert {len(one.pods) if one else 0 for one in results} == {0, 1}
 
 
 def test_a_gang_spreads_its_victims_over_what_many_budgets_allow() -> None:
