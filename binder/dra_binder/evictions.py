@@ -10,7 +10,7 @@ from dra_binder.plan import Bound
 from dra_binder.preparation import in_short, seconds_between
 from dra_binder.progress import Progress
 from dra_binder.steps import read_pod
-from dra_binder.stops import GiveUp, Retry, Stop
+from dra_binder.stops import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
 from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
@@ -68,13 +68,9 @@ class EvictionAttempt:
                 await action(victim, pod)
             except BudgetError as error:
                 return GiveUp(f"a PodDisruptionBudget does not allow the eviction of {victim.key}: {error.message}")
-            except (MissingError, ConflictError):
-                if _is_running(await self._read(victim)):
-                    raise
             except ApiError as error:
-                if victim.violates_budget and error.code == HTTPStatus.FORBIDDEN:
-                    return GiveUp(f"{NEEDS_DELETE}: {error}")
-                raise
+                if not isinstance(error, MissingError | ConflictError) or _is_running(await self._read(victim)):
+                    return _stop_at(victim, error)
         return None
 
     async def _void(self) -> Bound | Stop | None:
@@ -117,6 +113,16 @@ class EvictionAttempt:
     async def _read(self, victim: Victim) -> Pod | None:
         pod = await read_pod(self._ports.pods, victim.key)
         return pod if pod is not None and pod.metadata.uid == victim.uid else None
+
+
+def _stop_at(victim: Victim, error: ApiError) -> Stop:
+    """Name the victim for the scheduler, unless the error says nothing about it. Webhooks may deny with any code."""
+    stop = stop_after(error)
+    if not error.code or error.code in TRANSIENT:
+        return stop
+    hint = f"; {NEEDS_DELETE}" if victim.violates_budget and error.code == HTTPStatus.FORBIDDEN else ""
+    answer = f"{error.code} {error.message or error.reason}"
+    return msgspec.structs.replace(stop, reason=f"{victim.refusal_prefix}{answer}{hint}")
 
 
 def _is_running(pod: Pod | None) -> bool:

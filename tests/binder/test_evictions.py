@@ -125,3 +125,19 @@ def test_a_promise_that_becomes_void_evicts_nobody_else(void: str) -> None:
     world.finish()
 
     assert world.terminating() == "x"
+
+
+@pytest.mark.parametrize("verb", [DRY_RUN, EVICTION])
+@pytest.mark.parametrize(
+    "fault", [Fault.FORBIDDEN, Fault.ERROR_UNAPPLIED, Fault.THROTTLED, Fault.CONFLICT, Fault.RESET_UNAPPLIED]
+)
+def test_a_victim_that_is_always_refused_is_named_if_the_server_answers(verb: str, fault: Fault) -> None:
+    world = gang_world(FaultRule(fault=fault, action=f"{verb} default/y", times=99))
+
+    world.finish()
+
+    # The scheduler withdraws the other promises as soon as it sees one fail, so each has to say it.
+    requests = (world.server.find(BindRequest, ObjectKey(NAMESPACE, name)) for name in "abc")
+    refused = [one.refused_victim for one in requests if one is not None and one.phase == FAILED]
+    assert {one[0].name if one else "" for one in refused} == {"" if fault is Fault.RESET_UNAPPLIED else "y"}
+    assert world.terminating() == ("" if verb == DRY_RUN else "wx")

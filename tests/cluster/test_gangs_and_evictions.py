@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from dra_builders import manifests
+from dra_cluster import admission
 from dra_cluster.apart import GROUP_GATES, Apart, group_api, set_apart
 from dra_cluster.faults import Decisive, Hold, Match, answer, passing
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
@@ -263,6 +264,18 @@ def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
         wait_until(lambda: terminating(world) == ["x", "y"], "the eviction and the deletion")
     finally:
         forcing.kill()
+
+
+def test_a_victim_that_an_admission_policy_protects_is_named_and_passed_over(world: World) -> None:
+    add_victims(world, grace=600)
+    world.patch_status(PODS, "y", {"startTime": "2099-01-01T00:00:00Z"})  # The youngest is the first choice.
+    with admission.refused(world, "y", "Eviction"):
+        add_preemptor(world)
+        world.pending("a", "not evictable", f"{world.namespace}/y", admission.REASON)
+        assert terminating(world) == []
+        world.remove(PODS, "a")
+        world.pod("b", limits={world.resource: 1}, priorityClassName="high")
+        wait_until(lambda: terminating(world) == ["x"], "the other victim")
 
 
 def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Apart, world: World) -> None:

@@ -54,6 +54,7 @@ from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.state.refused_evictions import RefusedEvictions
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -124,6 +125,7 @@ class Cluster:
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
+        self.refused_evictions = RefusedEvictions()
         self.features = features
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:

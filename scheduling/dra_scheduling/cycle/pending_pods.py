@@ -1,6 +1,7 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
 from collections.abc import Callable, Iterable
+from sys import maxsize
 
 from msgspec import field
 
@@ -14,6 +15,7 @@ from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
+from dra_scheduling.state.refused_evictions import RefusedEviction
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -23,6 +25,7 @@ class PendingState(Value, frozen=True, kw_only=True):
     queue: QueueState = QueueState()
     in_flight: tuple[str, ...] = ()
     failed_nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    refused_evictions: dict[str, RefusedEviction] = field(default_factory=dict)
 
 
 class PendingPods:
@@ -38,6 +41,7 @@ class PendingPods:
         self.failed_nodes = dict(known.failed_nodes)
         """By pod UID, the nodes on which a bind with volumes failed, oldest failure first."""
         self._failed: dict[ObjectKey, BindRequest] = {}
+        cluster.refused_evictions.state = known.refused_evictions
         self._regrouped: list[Pod] = []
         cluster.jobs.watchers.append(self._regrouped.extend)
 
@@ -45,7 +49,10 @@ class PendingPods:
     def state(self) -> PendingState:
         """The state from which another one can be made, on a cluster with the same content."""
         return PendingState(
-            queue=self.queue.state, in_flight=tuple(sorted(self.in_flight)), failed_nodes=dict(self.failed_nodes)
+            queue=self.queue.state,
+            in_flight=tuple(sorted(self.in_flight)),
+            failed_nodes=dict(self.failed_nodes),
+            refused_evictions=dict(self._cluster.refused_evictions.state),
         )
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
@@ -64,6 +71,8 @@ class PendingPods:
         """Take note of a pod or BindRequest that the cluster has taken in."""
         self._retry_regrouped(now)
         if isinstance(value, BindRequest):
+            if (refused := value.refused_victim) and (victim := self._cluster.pod(refused[0])):
+                self._cluster.refused_evictions.note(victim.metadata.uid, refused[1], now)
             self._remember(value)
             self._note_failure(value.pod_key, now)
             self._look_at(value.pod_key, now)
@@ -122,7 +131,9 @@ class PendingPods:
         """Let the pod of a failed BindRequest back off, whichever of the two was seen first."""
         request = self._failed.get(key)
         if request is not None and self._is_there(key, request.pod_uid):
-            self.queue.failed(request.pod_uid, request.status.failed_attempts, _last_attempt(request, now))
+            # The victim backs off instead of the job, which may have many such victims to get past.
+            most = 1 if request.refused_victim else maxsize
+            self.queue.failed(request.pod_uid, request.status.failed_attempts, _last_attempt(request, now), most)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())
                 self.failed_nodes[request.pod_uid] = with_failure(before, request.spec.selected_node)

@@ -8,6 +8,7 @@ that change state. Times are seconds on one clock of the caller's, which is pass
 import heapq
 from collections.abc import Iterable, Iterator
 from copy import copy
+from sys import maxsize
 from typing import TypeVar
 
 import msgspec
@@ -163,15 +164,15 @@ class SchedulingQueue:
         entry = self._entries.get(pod.metadata.uid)
         return entry is not None and entry.state is not EntryState.HELD
 
-    def failed(self, uid: str, attempts: int, at: float) -> None:
-        """Record that a bind of the pod failed for the `attempts`-th time at that moment.
+    def failed(self, uid: str, attempts: int, at: float, most: int = maxsize) -> None:
+        """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
 
         The same failure told twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
         """
         before = self._failures.get(uid, NO_FAILURES)
         if at <= before.last and attempts <= before.count:
             return
-        count = max(attempts, before.count + (at > before.last))
+        count = min(max(attempts, before.count + (at > before.last)), most)
         failures = self._failures[uid] = BindFailures(count=count, last=at, until=at + backoff(count))
         entry = self._entries.get(uid)
         if entry is not None:

@@ -4,6 +4,8 @@ Group, fields and meaning are KAI's. `podUID`, `claimUID`, `decision`, `volumeBi
 `promise`, `gang`, `groupClaims` and the status fields after `failedAttempts` are additions, all optional.
 """
 
+import re
+
 from msgspec import field
 
 from dra_scheduling.model.base import ObjectMeta, Value
@@ -19,6 +21,9 @@ FAILED = "Failed"
 PREEMPT = "Preempt"
 RECLAIM = "Reclaim"
 CONSOLIDATE = "Consolidate"
+
+EVICTION_REFUSED = "the API server refused the eviction of"
+"""The binder names such a victim in `status.reason`, because KAI's CRD would prune a field of its own."""
 
 
 class ReceivedGPU(Value, frozen=True):
@@ -67,6 +72,11 @@ class Victim(Value, frozen=True):
     def key(self) -> ObjectKey:
         """Namespace and name."""
         return ObjectKey(self.namespace, self.name)
+
+    @property
+    def refusal_prefix(self) -> str:
+        """How the reason of a BindRequest begins that has failed on this victim."""
+        return f"{EVICTION_REFUSED} {self.key}: "
 
 
 class BindPromise(Value, frozen=True, kw_only=True):
@@ -165,6 +175,14 @@ class BindRequest(Value, frozen=True):
         """The phase of the present generation: a status about an older decision says nothing about this one."""
         observed = self.status.observed_generation
         return self.status.phase if observed in {0, self.metadata.generation} else ""
+
+    @property
+    def refused_victim(self) -> tuple[ObjectKey, str] | None:
+        """The victim that the promise or its gang has failed on, with the server's answer; None for a budget."""
+        if self.spec.promise is None or self.phase != FAILED:
+            return None
+        found = re.search(f"{EVICTION_REFUSED} (.+?)/(.+?): (.*)", self.status.reason)
+        return (ObjectKey(found[1], found[2]), found[3]) if found else None
 
     @property
     def has_ended(self) -> bool:

@@ -15,6 +15,8 @@ from dra_scheduling.victims.victim_search import Victims
 
 LONGEST_GRACE_SECONDS = 365 * 86_400
 MARGIN_SECONDS = 60.0
+MOST_IN_SEQUENCE = 500
+"""So many victims fit into the annotation of one BindRequest."""
 
 
 def expiry(found: Victims, now: float) -> float:
@@ -23,16 +25,8 @@ def expiry(found: Victims, now: float) -> float:
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
-    """Return the assignments with their promises. Nominations among the victims must have been withdrawn before.
-
-    A victim is listed by the first member on its node, and by the first of all if there is none.
-    """
-    pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
-    expires = time_of(until)
-    first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
-    parts: list[list[Occupant]] = [[] for _ in found.assignments]
-    for one in sorted(pods, key=lambda one: one.pod.key):
-        parts[first_on.get(one.node, 0)].append(one)
+    """Return the assignments with their promises. Nominations among the victims must have been withdrawn before."""
+    expires, parts = time_of(until), _victims_by_member(cluster, found)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments)) if len(parts) > 1 else ()
 
     def promise(part: list[Occupant]) -> BindPromise:
@@ -51,6 +45,22 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
         )
 
     return [replace(one, gang=names, promise=promise(part)) for one, part in zip(found.assignments, parts, strict=True)]
+
+
+def _victims_by_member(cluster: Cluster, found: Victims) -> list[list[Occupant]]:
+    """List each victim with the first member on its node, or with the first of all if there is none.
+
+    A webhook may pass the dry run and refuse the eviction. So a pod that was refused before goes first, and one member
+    lists all victims then, because members evict in parallel.
+    """
+    pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
+    pauses = {one: cluster.refused_evictions.of(one.pod.metadata.uid).pause for one in pods}
+    is_sequence = any(pauses.values()) and len(pods) <= MOST_IN_SEQUENCE
+    first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
+    parts: list[list[Occupant]] = [[] for _ in found.assignments]
+    for one in sorted(pods, key=lambda one: (-pauses[one], one.pod.key)):
+        parts[0 if is_sequence else first_on.get(one.node, 0)].append(one)
+    return parts
 
 
 def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:

@@ -10,7 +10,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.disruption.protection import asks_to_stay
 from dra_scheduling.gangs.shortfall import terms_of_class
-from dra_scheduling.model.bindrequests import CONSOLIDATE
+from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.topology.domains import Domains
@@ -232,7 +232,16 @@ class Candidates:
             return "of the same job"
         if self._rights.reason == CONSOLIDATE and any(asks_to_stay(one.pod, self._now) for one in unit.occupants):
             return f"annotated with {DO_NOT_DISRUPT}"
-        return of_member or self._min_runtime(unit) or self._rights.protection(unit)
+        return of_member or self._min_runtime(unit) or self._rights.protection(unit) or self._refusal(unit)
+
+    def _refusal(self, unit: Unit) -> str:
+        refused = self._cluster.refused_evictions
+        for one in unit.occupants if refused.state else ():
+            last = refused.of(one.pod.metadata.uid)
+            if self._now < last.until:
+                self.retry_at = min(self.retry_at, last.until)
+                return f"not evictable ({EVICTION_REFUSED} {one.pod.key}: {last.answer})"
+        return ""
 
     def _min_runtime(self, unit: Unit) -> str:
         job, queues = unit.job, self._cluster.queues

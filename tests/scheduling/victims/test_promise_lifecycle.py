@@ -190,3 +190,45 @@ def test_an_optional_subgroup_that_loses_a_member_loses_its_promises() -> None:
     world.run(2)
 
     assert "h" not in world.requests
+
+
+def refuse(world: VictimWorld, name: str) -> None:
+    """Fail the promise that lists this victim, as the binder does."""
+    ((request, victim),) = (
+        (one, victim)
+        for one in world.requests.values()
+        if one.spec.promise and one.phase != FAILED
+        for victim in one.spec.promise.victims
+        if victim.name == name
+    )
+    world.victims.clear()
+    world.put(replace(request, status=BindRequestStatus(FAILED, f"{victim.refusal_prefix}403 no", failed_attempts=1)))
+    world.run()
+
+
+def test_a_preemptor_gets_past_many_victims_whose_evictions_are_refused() -> None:
+    pods = {"l": {**LOW, "count": 15}, "dearer": {**LOW, "priority": 1}, "h": HIGH}
+    world = decided({"nodes": {"a": {"gpus": 16, "cpu": 99}}, "pods": pods})
+    for _ in range(40):
+        if world.victims != ["dearer"]:
+            refuse(world, *world.victims)
+            world.run(1)
+    assert world.victims == ["dearer"]
+
+
+def test_a_refused_victim_is_named_and_tried_ever_more_rarely_and_before_all_others() -> None:
+    nodes, pods = {name: {"gpus": 1} for name in "ab"}, {**GANG["pods"], "l": {**LOW, "runs": "b"}}
+    world = decided({**GANG, "nodes": nodes, "pods": pods})
+    for pause in (10, 20, 40):
+        refuse(world, "l")
+        before = world.scheduler
+        world.scheduler = Scheduler(before.settings, objects=world.objects.values(), state=before.state)
+        world.run(pause - 1)
+        assert not world.victims
+        assert "refused the eviction of default/l: 403 no" in world.says["h"]
+        world.run(1)
+        lists = [one.spec.promise.victims for one in world.requests.values() if one.spec.promise]
+        assert sorted([one.name for one in victims] for victims in lists) == [[], ["l", "k"]]
+    world.finish_evictions()
+    world.run()
+    assert sorted(world.placed) == ["h", "i"]
