@@ -39,7 +39,7 @@ class ClusterEvent(IntFlag):
     SHARES = auto()
     """The fair shares of queues changed."""
     VICTIMS = auto()
-    """A PodDisruptionBudget changed or went, so that other pods may be evicted."""
+    """A PodDisruptionBudget, a bound pod or the consumers of a claim changed, so that other pods may be evicted."""
     MEMBERS = auto()
     """A member of a group was bound."""
     CHARGES = auto()

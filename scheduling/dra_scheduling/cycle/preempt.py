@@ -19,6 +19,9 @@ from dra_scheduling.victims.preemptor import Preemptor, Refused, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.victim_search import Victims
 
+NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
+MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
+"""Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
 
@@ -66,8 +69,7 @@ class Preemption:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
         if not result.message:
             return refused, result.steps
-        wake = RELEASED | ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
-        told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | wake) for one in refused]
+        told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
         return told, result.steps
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:

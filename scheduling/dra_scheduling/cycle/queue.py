@@ -17,6 +17,7 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cycle.order import Turn
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.devices.ledger import special_owner
+from dra_scheduling.jobs.owner_terms import OwnerTerms
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
@@ -136,6 +137,10 @@ class SchedulingQueue:
         for mask in [mask for mask in self._by_wake if mask & change]:
             for uid in list(self._by_wake[mask]):
                 self._let_try(uid, self._entries[uid], now)
+
+    def has_waiting(self, change: ClusterEvent) -> bool:
+        """Whether any pod waits for a change of these kinds."""
+        return bool(self._by_wake) and any(mask & change for mask in self._by_wake)
 
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""
@@ -371,6 +376,6 @@ def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
 
 
 def _read_by_decisions(pod: Pod) -> object:
-    status = pod.status
+    meta, status = pod.metadata, pod.status
     claims = status.resource_claim_statuses, status.extended_resource_claim_status
-    return pod.spec, pod.metadata.labels, pod.metadata.annotations.get(POD_GROUP_ANNOTATION), claims
+    return pod.spec, meta.labels, meta.annotations.get(POD_GROUP_ANNOTATION), OwnerTerms.of(meta), claims

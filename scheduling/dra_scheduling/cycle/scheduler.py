@@ -38,6 +38,7 @@ from dra_scheduling.cycle.stale_gangs import StaleGangs
 from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
+from dra_scheduling.cycle.victim_changes import VictimChanges
 from dra_scheduling.disruption import Step
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -93,6 +94,7 @@ class Scheduler:
         self._shares = ShareChanges(self.cluster, known.shares)
         self._pods = PendingPods(self.cluster, self._forget_plan, known.pending)
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
+        self._victims = VictimChanges(self.cluster, self._pods.queue, known.victim_changes)
         self._provisioner = self._made_provisioner(known.provision)
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
@@ -159,6 +161,7 @@ class Scheduler:
             self._promises.moves,
             self._pods.queue,
             self._shares,
+            self._victims,
             self._provisioner,
             self._disruptor,
             self._forced,
@@ -197,6 +200,7 @@ class Scheduler:
             stale=self._stale.state,
             cooldown=self._cooldown.state,
             shares=self._shares.state,
+            victim_changes=self._victims.state,
             charges=self.cluster.ledger.charges,
             last_charges=self.cluster.charges.state,
             forced_deletions=self._forced.state,
@@ -277,6 +281,7 @@ class Scheduler:
         if isinstance(value, Pod):
             self._stale.touch((value,))
         self._pods.changed(value, now)
+        self._victims.changed(before or known, value)
         self._wake(value, wake, now, known)
 
     def _removed(self, value: KubernetesObject, now: float) -> None:
@@ -331,7 +336,7 @@ class Scheduler:
         if self._plan is None:
             if self._room <= 0:
                 return NO_DECISIONS
-            self._retry(self._shares.look(), now)
+            self._retry(self._shares.look() | self._victims.take(now), now)
             provisioner = self._provisioner
             if provisioner is not None and provisioner.has_doubtful:
                 return Decisions(withdrawn=provisioner.take_doubles())

@@ -17,6 +17,7 @@ from dra_scheduling.cycle.provision_state import ProvisionState
 from dra_scheduling.cycle.search_pauses import PausedSearch
 from dra_scheduling.cycle.share_changes import Shares
 from dra_scheduling.cycle.stale_gangs import StaleState
+from dra_scheduling.cycle.victim_changes import VictimChangeState
 from dra_scheduling.devices.ledger import Charge, Cooldown
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
@@ -93,6 +94,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)
+    victim_changes: VictimChangeState = VictimChangeState()
     node_claims: tuple[NodeClaim, ...] = ()
 
 

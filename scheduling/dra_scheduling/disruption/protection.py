@@ -1,6 +1,7 @@
 """What keeps pods where they are: `karpenter.sh/do-not-disrupt`, exhausted PodDisruptionBudgets, and gangs."""
 
 from collections.abc import Iterable, Mapping
+from math import inf
 
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.jobs.job import DisruptionMode
@@ -52,9 +53,14 @@ def gang_protection(jobs: JobIndex, moved: Iterable[Pod]) -> str:
 
 
 def asks_to_stay(pod: Pod, now: float) -> bool:
-    """Whether the pod is not to be disrupted. A duration counts from the pod's creation."""
+    """Whether the pod is not to be disrupted."""
+    return now < stays_until(pod)
+
+
+def stays_until(pod: Pod) -> float:
+    """Return until when the pod is not to be disrupted. A duration counts from the pod's creation."""
     written = pod.metadata.annotations.get(DO_NOT_DISRUPT)
     if written is None or written == "true":
-        return written is not None
+        return -inf if written is None else inf
     seconds = duration_of(written)
-    return seconds is not None and now < seconds_of(pod.metadata.creation_timestamp) + seconds
+    return -inf if seconds is None else seconds_of(pod.metadata.creation_timestamp) + seconds

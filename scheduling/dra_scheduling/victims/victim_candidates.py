@@ -8,7 +8,7 @@ from math import inf
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption.protection import asks_to_stay
+from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
@@ -230,8 +230,11 @@ class Candidates:
         of_member = next((why for why in verdicts if isinstance(why, str)), "")
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
-        if self._rights.reason == CONSOLIDATE and any(asks_to_stay(one.pod, self._now) for one in unit.occupants):
-            return f"annotated with {DO_NOT_DISRUPT}"
+        if self._rights.reason == CONSOLIDATE:
+            end = max(stays_until(one.pod) for one in unit.occupants)
+            if self._now < end:
+                self.retry_at = min(self.retry_at, end)
+                return f"annotated with {DO_NOT_DISRUPT}"
         return of_member or self._min_runtime(unit) or self._rights.protection(unit) or self._refusal(unit)
 
     def _refusal(self, unit: Unit) -> str:
