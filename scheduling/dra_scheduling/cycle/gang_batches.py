@@ -38,6 +38,11 @@ def with_whole_gangs(
     return tuple(uids)
 
 
+def awaits_node(cluster: Cluster, pod: Pod, not_before: Mapping[str, float], now: float) -> bool:
+    """Whether the pod's new node is in flight, has only just come up, or is to be launched again."""
+    return not_before.get(pod.metadata.uid, 0.0) > now or keeper_of(cluster, pod) is not None
+
+
 def node_holds(
     cluster: Cluster, planned: Iterable[Pod], not_before: Mapping[str, float], now: float
 ) -> dict[str, NodeHold]:
@@ -45,7 +50,7 @@ def node_holds(
     holds: dict[str, NodeHold] = {}
     for job in sorted(gangs_of(cluster, planned), key=lambda job: job.rank) if any(cluster.jobs) else ():
         members = pending_members(cluster, job)
-        is_waiting = any(not_before.get(pod.metadata.uid, 0.0) > now or keeper_of(cluster, pod) for pod in members)
+        is_waiting = any(awaits_node(cluster, pod, not_before, now) for pod in members)
         leaves = {cluster.jobs.leaf_of(job, pod) for pod in members}
         if not is_waiting or job.root.is_satisfied_above(leaves, cluster.jobs.counts(job)):
             continue

@@ -15,7 +15,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.gang_batches import node_holds, with_whole_gangs
+from dra_scheduling.cycle.gang_batches import awaits_node, node_holds, with_whole_gangs
 from dra_scheduling.cycle.messages import (
     combine,
     is_tied_to_plan,
@@ -143,6 +143,10 @@ class Provisioner:
     def hold_gang_nodes(self, now: float) -> ClusterEvent:
         """Hold the nodes of gangs that wait for more; return whom it could help that a hold has ended."""
         return self._cluster.gang_nodes.update(node_holds(self._cluster, self.planned, self._tracker.arriving, now))
+
+    def awaits_node(self, pod: Pod, now: float) -> bool:
+        """Whether a new node is on its way for the pod."""
+        return awaits_node(self._cluster, pod, self._tracker.arriving, now)
 
     def terminates(self, pod: Pod) -> None:
         """Take note that a pod on a node is being deleted from now on."""

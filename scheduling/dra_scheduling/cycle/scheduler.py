@@ -111,7 +111,8 @@ class Scheduler:
             reporter=reporter,
         )
         grace = settings.staleness_seconds if settings.eviction.mode is EvictionMode.ON else None
-        self._stale = StaleGangs(self.cluster, grace, known.stale)
+        awaits_node = None if self._provisioner is None else self._provisioner.awaits_node
+        self._stale = StaleGangs(self.cluster, grace, known.stale, awaits_node)
         self._has_looked = False
         self._openings = self.cluster.topology.openings
 

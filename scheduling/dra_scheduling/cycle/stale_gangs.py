@@ -1,7 +1,7 @@
 """Times gangs that run below their minimum, and decides to evict them when their grace period is over."""
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -12,11 +12,15 @@ from dra_scheduling.jobs.staleness import BELOW_MINIMUM, STALE, grace_of, stale_
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.waiting_gangs import pending_members
 
 LOOK_SECONDS = 1.0
 """A gang is counted at most this often, however many of its members change."""
 RETRY_SECONDS = 10.0
 """Pods that are still there, for example because of a PodDisruptionBudget, are evicted again after this time."""
+LAUNCH_SECONDS = 1200.0
+"""So long after its grace period a gang waits for new nodes. Launches that keep failing must not hold its devices."""
+AwaitsNode = Callable[[Pod, float], bool]
 
 
 class StaleState(Value, frozen=True):
@@ -31,7 +35,10 @@ class StaleState(Value, frozen=True):
 class StaleGangs:
     """`grace` is for gangs that have none of their own; with None nothing is evicted. The loop keeps `now` current."""
 
-    def __init__(self, cluster: Cluster, grace: float | None, state: StaleState) -> None:
+    def __init__(
+        self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None
+    ) -> None:
+        self._awaits_node = awaits_node
         self._cluster = cluster
         self._grace = grace
         self.now = 0.0
@@ -104,9 +111,22 @@ class StaleGangs:
         self._since[key] = {part: before.get(part, changed) for part in parts}
         ends = {part: since + grace for part, since in self._since[key].items()}
         self._due[key] = min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values())
-        # A part is spared if members that are being bound, or for which others are being evicted, will complete it.
+        # A part is spared if members that are being bound, or that wait for victims or new nodes, will complete it.
         promised = [pod for pod in jobs.members(job) if self._cluster.placements.promise_of(pod.metadata.uid)]
+        promised += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})
         for part in sorted(parts.keys() & stale_parts(jobs, job, [*placed, *promised]).keys()):
             if ends[part] <= self.now:
                 message = f"{stale_message(jobs, job, part, parts[part])}, and its grace period of {grace:g}s is over"
                 yield StaleGang(key, tuple(parts[part]), message)
+
+    def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:
+        """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""
+        if self._awaits_node is None:
+            return
+        cluster = self._cluster
+        pending = [pod for pod in pending_members(cluster, job) if not cluster.placements.takes_room(pod.metadata.uid)]
+        for group in (one for one in job.root.walk() if one.name in parts):
+            leaves = {leaf.name for leaf in group.leaves()}
+            pods = [pod for pod in pending if cluster.jobs.leaf_of(job, pod) in leaves]
+            if any(self._awaits_node(pod, self.now) for pod in pods):
+                yield from pods

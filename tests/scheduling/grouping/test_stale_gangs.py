@@ -10,6 +10,7 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
 from dra_scheduling.model.pods import Pod
@@ -64,4 +65,15 @@ def test_a_gang_stays_while_victims_make_room_for_its_replacement() -> None:
     assert world.victims == ["slow"]
 
     world.remove(Pod, "new")
+    assert any(one.stale for one in world.run(10))
+
+
+@pytest.mark.parametrize(("devices", "seconds"), [(1, 60 + 1200), (0, 60)], ids=["launching", "no node can help"])
+def test_a_gang_waits_for_the_node_of_its_replacement_but_not_for_ever(devices: int, seconds: int) -> None:
+    pods = {"old": {"group": "g", "gpus": 1, "runs": "a"}, "new": {"group": "g", "gpus": 1, "count": 2}}
+    supply = {"pools": {"default": {}}, "types": {"t": {"devices": {"a": devices}} if devices else {}}}
+    start = {"nodes": {"a": {"gpus": 2}}, "groups": {"g": {"min": 3}}, "pods": pods, **supply}
+    world = VictimWorld(objects_of(start), SchedulerSettings(plan=PlanSettings()))
+
+    assert not any(one.stale for pause in (0, 15, seconds - 25) for one in world.run(pause))
     assert any(one.stale for one in world.run(10))
