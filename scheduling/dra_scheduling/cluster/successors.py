@@ -12,7 +12,7 @@ SUFFIX = " recreated"
 def successor_of(pod: Pod) -> Pod:
     """Return a pending pod with the same name and spec, and another UID."""
     return Pod(
-        replace(pod.metadata, uid=pod.metadata.uid + SUFFIX),
+        replace(pod.metadata, uid=pod.metadata.uid + SUFFIX, deletion_timestamp=""),
         replace(pod.spec, node_name=""),
         PodStatus(resource_claim_statuses=pod.status.resource_claim_statuses),
     )

@@ -1,4 +1,4 @@
-"""Holds the room and devices that consolidation found for a moved pod, until its controller has replaced it."""
+"""Holds the place that consolidation found for a moved pod, until its controller has replaced it."""
 
 from collections.abc import Iterable, Sequence
 
@@ -7,9 +7,11 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import Held, Source, held_by
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_state import charge_of
+from dra_scheduling.topology.placed_pods import PlacedPod
 from dra_scheduling.victims.promises import is_leaving
 from dra_scheduling.victims.trials import Trials
 
@@ -89,6 +91,9 @@ class HeldMoves:
     def _set(self, move: HeldMove, place: Assignment | None) -> None:
         cluster = self._cluster
         cluster.claims.hold(Source("move", move.victim), Held("") if place is None else _devices(place))
+        # The victim still counts under its own name, and no real name has a space.
+        key = ObjectKey(move.place.pod.metadata.namespace, f"replacement of {move.victim}")
+        cluster.topology.place(key, None if place is None else PlacedPod(place.pod, place.node, is_nominated=True))
         if (node := cluster.nodes.get(move.place.node)) is not None:
             node.hold(move.victim, None if place is None else charge_of(place.pod, place.of_node))
             cluster.changes.changed(move.place.node)

@@ -309,7 +309,7 @@ class Scheduler:
         """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
         if self._plan is None and (self._promises.moves.expire(now) or self._promises.has_released):
             self._promises.has_released = False
-            self._retry(RELEASED, now)
+            self._retry(RELEASED | ClusterEvent.DOMAINS, now)
         if self.cluster.gang_nodes.holds and self._provisioner is not None and self._plan is None:
             self._retry(self._provisioner.hold_gang_nodes(now), now)
         openings = self.cluster.topology.openings

@@ -181,7 +181,7 @@ class NodeState:
     @property
     def used_ports(self) -> frozenset[HostPort]:
         """The host ports that are taken."""
-        return frozenset(port for charge in self.charges.values() for port in charge.ports)
+        return frozenset(port for charge in (*self.charges.values(), *self._held.values()) for port in charge.ports)
 
     def meets(self, term: NodeSelectorTerm) -> bool:
         """Whether the term holds for the node."""

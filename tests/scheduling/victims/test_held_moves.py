@@ -2,6 +2,8 @@
 
 import pytest
 
+from dra_builders.manifests import HOSTNAME
+from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -60,3 +62,26 @@ def test_the_place_is_free_for_the_very_next_search(world: VictimWorld, resource
     world.put(*objects_of({"pods": {"again": {resource: 3}}}))
     assert [one.name for one in world.run()[0].victims] == ["l"]
     assert len(world.scheduler.state.moves) == 1
+
+
+WEB = {"labels": {"app": "web"}}
+TERM = {"labelSelector": {"matchLabels": WEB["labels"]}, "topologyKey": HOSTNAME}
+SHUNS_WEB = {"spec": {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [TERM]}}}}
+
+
+@pytest.mark.parametrize("winner", ["z", "rival"])
+@pytest.mark.parametrize(("moved", "rival"), [({"ports": [80]},) * 2, (WEB, SHUNS_WEB), (SHUNS_WEB, WEB)])
+def test_ports_and_anti_affinity_are_held_too(moved: Json, rival: Json, winner: str) -> None:
+    mover = {**moved, "gpus": 1, "moves": True}
+    start = {"nodes": {"a": {"gpus": 1}, "b": {"gpus": 2}}, "pods": {"l": {**mover, "runs": "b"}, "h": {"gpus": 2}}}
+    world = VictimWorld(objects_of({**start, "quotas": {"default-queue": 8}}))
+    world.run()
+    world.finish_evictions()
+    world.put(*objects_of({"pods": {"rival": {**rival, "selector": {HOSTNAME: "a"}}}}))
+    world.run()
+    assert world.placed == {"h": "b"}
+    if winner == "z":
+        world.put(*objects_of({"pods": {"z": {**mover, "replaces": "l"}}}))
+        world.run()
+    world.run(90)
+    assert world.placed == {"h": "b", winner: "a"}
