@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 
 from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.cycle.decisions import Decisions, PodCondition
+from dra_scheduling.cycle.decisions import BindGroup, Decisions, PodCondition
 from dra_scheduling.cycle.events import (
     BindRequestWrite,
     DecideDuration,
@@ -29,6 +29,7 @@ from dra_scheduling.disruption import Create, Step
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Nominated
 from dra_scheduling.wire import (
     InvalidObjectError,
@@ -146,11 +147,16 @@ def _without_copies(plain: Any) -> Any:  # noqa: ANN401  any JSON
     return kept
 
 
-def decisions_in_bytes(decisions: Decisions) -> bytes:
+def decisions_in_bytes(decisions: Decisions, gpu: DeviceResource) -> bytes:
     """Return decisions as JSON, the same bytes for the same decisions."""
+    evictions = {
+        "stale": [str(pod.key) for one in decisions.stale for pod in one.pods],
+        "promises": _requests(decisions.promises, gpu),
+        "withdrawnPromises": [str(one.pod.key) for one in decisions.withdrawn_promises],
+    }
     return _encoded(
         {
-            "bindRequests": [[write(bind_request(one)) for one in group.members] for group in decisions.bind_groups],
+            "bindRequests": _requests(decisions.bind_groups, gpu),
             "conditions": list(map(_condition, decisions.conditions)),
             "nodeClaims": [
                 {
@@ -162,9 +168,13 @@ def decisions_in_bytes(decisions: Decisions) -> bytes:
             ],
             "withdrawn": list(map(_named, decisions.withdrawn)),
             "disruption": list(map(_step, decisions.disruption)),
-            **({"stale": [str(pod.key) for one in decisions.stale for pod in one.pods]} if decisions.stale else {}),
+            **{name: some for name, some in evictions.items() if some},
         }
     )
+
+
+def _requests(groups: Iterable[BindGroup], gpu: DeviceResource) -> list[object]:
+    return [[write(bind_request(one, gpu=gpu)) for one in group.members] for group in groups]
 
 
 def _condition(one: PodCondition) -> Json:

@@ -96,9 +96,9 @@ class RecordedScheduler:
     def decide(self, now: float, steps: int = UNLIMITED) -> Decisions:
         """Decide and write it down."""
         decisions = self._scheduler.decide(now, steps)
-        late = self._deadlines.take()
+        late, gpu = self._deadlines.take(), self._scheduler.settings.gpu
         self._write(
-            lambda: decide_line(DecideCall(steps=steps, late=late, decisions=decisions_in_bytes(decisions)), now)
+            lambda: decide_line(DecideCall(steps=steps, late=late, decisions=decisions_in_bytes(decisions, gpu)), now)
         )
         return decisions
 

@@ -111,7 +111,8 @@ class _Replay:
             content = moment.content
             if isinstance(content, DecideCall):
                 self._deadlines.expect(content.late)
-                yield number, moment, decisions_in_bytes(self._scheduler.decide(moment.at, content.steps))
+                decisions = self._scheduler.decide(moment.at, content.steps)
+                yield number, moment, decisions_in_bytes(decisions, self._scheduler.settings.gpu)
             else:
                 self._scheduler.observe(content, moment.at)
                 yield number, moment, b""

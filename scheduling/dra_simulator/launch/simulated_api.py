@@ -53,7 +53,7 @@ class SimulatedApi:
 
     def write_request(self, assignment: Assignment) -> BindRequest:
         """Return the stored BindRequest of a decision, which replaces the pod's last one."""
-        request = bind_request(assignment)
+        request = bind_request(assignment, gpu=self.cluster.charges.gpu)
         before = self.get(BindRequest, request.key)
         generation = 1 if before is None else before.metadata.generation + 1
         request = with_uid(replace(request, metadata=replace(request.metadata, generation=generation)))

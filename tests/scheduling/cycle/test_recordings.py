@@ -5,14 +5,16 @@ import json
 import pytest
 
 from dra_builders.values import claim, devices, driver_class, node, pod, request, resource_slice
+from dra_cases.victim_worlds import VictimWorld, objects_of
 from dra_operating.recording import START, Chance, RecordedWorld
 from dra_operating.supply import cpu_pod
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.cycle.events import DecideDuration
-from dra_scheduling.cycle.record import InvalidRecordingError
+from dra_scheduling.cycle.record import InvalidRecordingError, decisions_in_bytes
 from dra_scheduling.cycle.replay import replay, with_decisions_of_now
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import read
+from dra_simulator.launch.simulated_api import SimulatedApi
 
 TURNS = 150
 SECRET = "do-not-tell"  # noqa: S105  it stands for one
@@ -194,3 +196,15 @@ def test_what_cannot_be_recorded_ends_the_recording_and_not_the_scheduling() -> 
     assert [one.node for one in world.decide().assignments] == ["n1"]
     assert len(world.sink.errors) == 1
     assert replay(world.sink.files[0]).events == 1
+
+
+def test_promises_are_recorded_and_simulated_with_the_configured_gpu() -> None:
+    pods = {"l": {"runs": "a", "gpus": 1}, "h": {"priority": 9, "asks": {"deviceclass.resource.kubernetes.io/a": 1}}}
+    world = VictimWorld(objects_of({"nodes": {"a": {"gpus": 1}}, "pods": pods}))
+    made = world.scheduler.decide(world.now)
+
+    ((recorded,),) = json.loads(decisions_in_bytes(made, world.scheduler.settings.gpu))["promises"]
+    simulated = SimulatedApi(world.scheduler, world.now).write_request(made.promises[0].members[0])
+
+    assert recorded["spec"]["receivedGPU"]["count"] == 1
+    assert simulated.spec.received_gpu is not None
