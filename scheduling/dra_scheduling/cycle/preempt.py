@@ -14,6 +14,7 @@ from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.state.assignments import Outcome
 from dra_scheduling.victims.actions import SearchResult, find_victims
+from dra_scheduling.victims.group_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, Refused, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -87,6 +88,10 @@ class Preemption:
                 self.pauses.forget(preemptor.uid)
                 return result
             result = replace(result, victims=None, message=_report(result.victims))
+        else:
+            idle, steps = idle_claims_in_the_way(self._cluster, preemptor)
+            message = "; ".join(filter(None, (result.message, idle)))
+            result = replace(result, message=message, steps=result.steps + steps)
         self._results[key] = self.pauses.pause(preemptor, turn, result, now)
         return self._results[key]
 

@@ -203,6 +203,14 @@ class ResourceClaim(Value, frozen=True):
         """Namespace and name."""
         return ObjectKey(self.metadata.namespace, self.metadata.name)
 
+    @property
+    def reserving_group(self) -> str:
+        """The name of a PodGroup that it is reserved for, empty if there is none."""
+        for user in self.status.reserved_for:
+            if user.resource == "podgroups":
+                return user.name
+        return ""
+
     def is_special_claim_of(self, pod_name: str, pod_uid: str) -> bool:
         """Whether this is the extended resource claim of exactly that pod (annotation and controller owner agree)."""
         owner = self.metadata.controller

@@ -57,13 +57,25 @@ class _ClaimState(NamedTuple):
 class ClaimBook:
     """Claims by name, the special claims by pod, and allocations that the API server does not show yet."""
 
-    __slots__ = ("_assumed", "_changes", "_claims", "_intents", "_ledger", "_pools", "_special", "on_change")
+    __slots__ = (
+        "_assumed",
+        "_changes",
+        "_claims",
+        "_intents",
+        "_ledger",
+        "_pools",
+        "_special",
+        "of_groups",
+        "on_change",
+    )
 
     def __init__(self, ledger: Ledger, pools: PoolIndex, changes: ChangeLog) -> None:
         self._claims: dict[ObjectKey, ResourceClaim] = {}
         self._special: dict[str, set[ObjectKey]] = {}
         self._intents: dict[ObjectKey, dict[tuple[str, str], Intent]] = {}
         self._assumed: dict[ObjectKey, AllocationResult] = {}
+        self.of_groups: dict[ObjectKey, ResourceClaim] = {}
+        """The claims that are reserved for a PodGroup."""
         self._ledger = ledger
         self._pools = pools
         self._changes = changes
@@ -118,6 +130,8 @@ class ClaimBook:
             if before.metadata.uid != claim.metadata.uid:
                 freed += self._release(claim_source(before))
         self._claims[claim.key] = claim
+        if claim.reserving_group:
+            self.of_groups[claim.key] = claim
         owner = special_owner(claim)
         self._touch(special_key(owner) if owner else claim.key)
         if owner:
@@ -258,6 +272,8 @@ class ClaimBook:
         return len(consumers | self.intended_consumers(key)) >= MAX_CONSUMERS_PER_CLAIM
 
     def _disown(self, claim: ResourceClaim) -> None:
+        if self.of_groups:
+            self.of_groups.pop(claim.key, None)
         owner = special_owner(claim)
         self._touch(special_key(owner) if owner else claim.key)
         if owner in self._special:

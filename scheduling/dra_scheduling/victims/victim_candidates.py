@@ -15,6 +15,7 @@ from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.bounds import NOT_HELPFUL, RoomBound
+from dra_scheduling.victims.group_claims import kept_by_group
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
@@ -103,14 +104,14 @@ class Candidates:
             one: self.protections.get(one, verdicts[one.standing]) for node in nodes for one in self._occupants.on[node]
         }
         counts = Counter(why for why in pods.values() if isinstance(why, str))
+        claims = [claim for one, verdict in pods.items() if not isinstance(verdict, str) for claim in one.claims]
         shared = {
             f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
-            for one, verdict in pods.items()
-            if not isinstance(verdict, str)
-            for claim in one.claims
+            for claim in claims
             for user in claim.status.reserved_for
             if (other := by_uid.get(user.uid)) and (other in self.protections or other.standing not in self._tiers)
         }
+        shared.update(kept_by_group(claim) for claim in claims if claim.reserving_group)
         return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
 
     def _nodes(self) -> Iterator[tuple[Cost, Domain]]:

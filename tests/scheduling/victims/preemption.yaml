@@ -136,6 +136,18 @@
   claims: *shared
   pods: {p1: *user, p2: {<<: *user, is: non-preemptible}, p3: {runs: a, gpus: 1}, h: {priority: 9, gpus: 2}}
   says: pod default/p2 keeps ResourceClaim default/c
+- name: no eviction frees the claim of a PodGroup
+  nodes: {a: {gpus: 1}}
+  native: {g: {}}
+  claims: &of-group {c: {has: [a/g0], users: [{apiGroup: scheduling.k8s.io, resource: podgroups, name: g, uid: g}]}}
+  pods: {p1: {<<: *user, in: g}, h: *gpu}
+  says: ResourceClaim default/c stays allocated until PodGroup g is deleted
+- name: a PodGroup without pods keeps its claim
+  nodes: {a: {gpus: 1}}
+  native: {g: {}}
+  claims: *of-group
+  pods: {h: *gpu}
+  says: ResourceClaim default/c stays allocated until PodGroup g is deleted
 - name: a device that two nodes reach
   nodes: {a: {}, b: {labels: {zone: z}}}
   slices: [{devices: [d]}]

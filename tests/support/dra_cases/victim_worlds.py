@@ -93,7 +93,7 @@ class VictimWorld(SilentReporter):
                 self.remove(Pod, name)
         for one in [one for one in self.objects.values() if isinstance(one, ResourceClaim)]:
             users = one.status.reserved_for
-            if users and not any((Pod, user.name) in self.objects for user in users):
+            if users and not one.reserving_group and not any((Pod, user.name) in self.objects for user in users):
                 self.put(replace(one, status=ResourceClaimStatus()))
 
     def bind(self, request: BindRequest) -> None:

@@ -1,0 +1,44 @@
+"""Explains devices that no eviction frees: the claim controller keeps a claim for a PodGroup until that is deleted."""
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.jobs.job import KUBERNETES_GROUP, JobKey
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.state.claim_book import claim_source
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.trials import Trials
+
+TRIAL_STEPS = 8_000
+SHOWN_CLAIMS = 2
+
+
+def kept_by_group(claim: ResourceClaim) -> str:
+    """Return what keeps a claim that is reserved for a PodGroup."""
+    return f"ResourceClaim {claim.key} stays allocated until PodGroup {claim.reserving_group} is deleted"
+
+
+def idle_claims_in_the_way(cluster: Cluster, preemptor: Preemptor) -> tuple[str, int]:
+    """Return in words which claims of groups without placed pods the job would fit without, and the steps taken."""
+    claims = cluster.claims.of_groups.values() if any(one.has_devices for one in preemptor.classes) else ()
+    idle = [claim for claim in claims if _is_idle(cluster, claim, preemptor.job.key)]
+    if not idle:
+        return "", 0
+    with cluster.statement() as statement:
+        for claim in idle:
+            statement.release(claim_source(claim))
+        trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
+        placed = trials.place(cluster.nodes)
+    parts = [part for one in placed for part in (*one.claims, one.extended) if part is not None]
+    # By pool, since a partition is kept from the job by other devices than itself.
+    pools = {device.pool_key for part in parts for device in held_by("", part.allocation).everything}
+    found = [
+        one for one in idle if any(each.pool_key in pools for each in held_by("", one.status.allocation).everything)
+    ]
+    return in_short(sorted(map(kept_by_group, found)), SHOWN_CLAIMS), trials.steps
+
+
+def _is_idle(cluster: Cluster, claim: ResourceClaim, own: JobKey) -> bool:
+    job = cluster.jobs.get(JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP))
+    return job is not None and job.key != own and not cluster.jobs.places(job)
