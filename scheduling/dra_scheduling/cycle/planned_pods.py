@@ -105,7 +105,10 @@ class PlannedPods:
         owner = pod.metadata.controller
         if owner is not None and owner.kind == DAEMON_SET:
             return False
-        return any(keeper_of(self._cluster, one) or self._node_of(one) for one in self._related(pod))
+        related = (one for one in self._related(pod) if keeper_of(self._cluster, one) or self._node_of(one))
+        # A planned pod keeps to its own place. A new one does not wait for less important pods: they are planned again.
+        is_planned, job_of = pod.metadata.uid in self._pods, self._cluster.jobs.job_of
+        return any(is_planned or job_of(one).priority >= job_of(pod).priority for one in related)
 
     def _related(self, pod: Pod) -> Iterator[Pod]:
         """Yield the planned pods that depend on where this one goes, itself included if it has terms."""

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
@@ -232,3 +232,20 @@ def test_a_refused_victim_is_named_and_tried_ever_more_rarely_and_before_all_oth
     world.finish_evictions()
     world.run()
     assert sorted(world.placed) == ["h", "i"]
+
+
+@pytest.mark.parametrize(("priority", "placed"), [(0, {}), (9, {"h": "a"})])
+def test_only_a_higher_priority_takes_the_zone_of_a_planned_pod(priority: int, placed: Json) -> None:
+    zone = {"example.com/zone": "z"}
+    term = {"labelSelector": {"matchLabels": {"app": "h"}}, "topologyKey": "example.com/zone"}
+    shuns = {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}}
+    supply = {"pools": {"default": {"labels": zone}}, "types": {"t": {"devices": {"a": 1}}}}
+    start = {"nodes": {"a": {"labels": zone}}, "pods": {"l": {"gpus": 1, "spec": shuns}}, **supply}
+    world = VictimWorld(objects_of(start), SchedulerSettings(plan=PlanSettings()))
+    (order,) = (order for _ in range(2) for one in world.run(15) for order in one.node_claims)
+    world.scheduler.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), world.now)
+
+    add(world, pods={"h": {"priority": priority, "labels": {"app": "h"}}})
+    world.run(15)
+
+    assert world.placed == placed
