@@ -32,7 +32,7 @@ def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None
     world.gpu_node("n1", 1)
     world.gpu_class(extended=world.resource)
     tries = Match(method="POST", path=f"{world.namespace}/pods/hopeless/binding")
-    with refused(world, "hopeless"):
+    with refused(world, "hopeless", "Binding"):
         world.pod("hopeless", limits={world.resource: 1})
         wait_until(lambda: len(proxy.writes(tries)) >= TRIES, "some tries")
         moments = [one.moment for one in proxy.writes(tries)][:TRIES]
@@ -47,7 +47,7 @@ def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None
 def test_a_refused_pod_says_why_it_waits(world: World) -> None:
     world.gpu_node("n1", 1)
     world.gpu_class(extended=world.resource)
-    with refused(world, "hopeless"):
+    with refused(world, "hopeless", "Binding"):
         world.pod("hopeless", limits={world.resource: 1})
 
         world.pending("hopeless", REASON)

@@ -1,14 +1,13 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
 from collections.abc import Callable, Iterable
-from sys import maxsize
 
 from msgspec import field
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_nodes import with_failure
-from dra_scheduling.cycle.queue import SchedulingQueue
+from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
@@ -132,7 +131,7 @@ class PendingPods:
         request = self._failed.get(key)
         if request is not None and self._is_there(key, request.pod_uid):
             # The victim backs off instead of the job, which may have many such victims to get past.
-            most = 1 if request.refused_victim else maxsize
+            most = 1 if request.refused_victim else MOST_FAILURES
             self.queue.failed(request.pod_uid, request.status.failed_attempts, _last_attempt(request, now), most)
             if request.spec.volume_bindings:
                 before = self.failed_nodes.get(request.pod_uid, ())

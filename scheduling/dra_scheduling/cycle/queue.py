@@ -8,7 +8,6 @@ that change state. Times are seconds on one clock of the caller's, which is pass
 import heapq
 from collections.abc import Iterable, Iterator
 from copy import copy
-from sys import maxsize
 from typing import TypeVar
 
 import msgspec
@@ -27,6 +26,7 @@ from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Out
 
 FIRST_BACKOFF = 1.0
 LONGEST_BACKOFF = 300.0
+MOST_FAILURES = 2**31
 SAFETY_NET = 300.0
 SPARE_PLACES = 1_000
 # A pod whose circumstances keep changing to no avail is tried at once so often, and then at this interval.
@@ -169,7 +169,7 @@ class SchedulingQueue:
         entry = self._entries.get(pod.metadata.uid)
         return entry is not None and entry.state is not EntryState.HELD
 
-    def failed(self, uid: str, attempts: int, at: float, most: int = maxsize) -> None:
+    def failed(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
         """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
 
         The same failure told twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.

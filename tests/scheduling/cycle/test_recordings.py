@@ -5,7 +5,8 @@ import json
 import pytest
 
 from dra_builders.values import claim, devices, driver_class, node, pod, request, resource_slice
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_operating.recording import START, Chance, RecordedWorld
 from dra_operating.supply import cpu_pod
 from dra_scheduling.allocation.deadline import IsLate

@@ -7,7 +7,8 @@ import yaml
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json, merged
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 
 CASES = yaml.safe_load(Path(__file__).with_name("wake_ups.yaml").read_text())
