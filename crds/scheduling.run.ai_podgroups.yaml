@@ -111,7 +111,7 @@ spec:
                   type: string
                   pattern: '^-?(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
                 markUnschedulable:
-                  description: Accepted for KAI's sake. Pending pods always get a condition.
+                  description: If false, refused pods do not get the reason Unschedulable, to which autoscalers react.
                   type: boolean
                 schedulingBackoff:
                   description: Accepted for KAI's sake. A group is tried again whenever a change could help it.

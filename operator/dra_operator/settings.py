@@ -16,6 +16,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
+from dra_scheduling.jobs.owner_kinds import FURTHER_KIND
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
 
@@ -160,6 +161,13 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     grouping: Annotated[
         bool, _meta("Make gangs of the pods of JobSets and other owners. They wait for the role podgroups.")
     ] = True
+    owner_kinds: Annotated[
+        frozenset[Annotated[str, Meta(pattern=FURTHER_KIND)]],
+        _meta(
+            "Further custom kinds whose labels apply to their pods. The role podgroups needs the right to watch them.",
+            "a comma list such as Rollout=argoproj.io/v1alpha1/rollouts",
+        ),
+    ] = frozenset()
     staleness_seconds: Annotated[
         float, _seconds("Evict a gang that runs below its minimum for this many seconds. -1: never.", -1, 86_400)
     ] = DEFAULT_GRACE

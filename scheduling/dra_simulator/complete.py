@@ -14,7 +14,7 @@ import msgspec
 
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
-from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable
+from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
@@ -305,7 +305,7 @@ def _groups(reader: _Reader, controllers: PodMaker, objects: list[KubernetesObje
         if isinstance(group, Ungroupable):
             noted = reader.problems if owner.uid == uid_of(subject.kind, *subject.key) else reader.stored_anyway
             noted.append(InputProblem(file, str(subject), "$", f"expected a valid gang: {group.problem}"))
-        elif subject_of(group) not in reader.files:
+        elif subject_of(group) not in reader.files and not is_empty_relay(group):
             reader.files[subject_of(group)] = file
             yield group
 

@@ -26,7 +26,7 @@ from dra_operator.api_resources import (
     WatchedKinds,
 )
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
@@ -70,7 +70,7 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
     if Role.NODECLAIMS in settings.roles:
         wanted += _for_nodeclaims(settings.nodeclaims, frozenset(watched))
     if Role.PODGROUPS in settings.roles and POD_GROUPS in watched:
-        wanted += _for_podgroups()
+        wanted += _for_podgroups(watched_owners(settings.owner_kinds))
     if Role.KWOK in settings.roles and NODE_CLAIMS in watched:
         wanted += _for_kwok()
     if settings.leader_elect:
@@ -117,8 +117,8 @@ def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[
     return wanted
 
 
-def _for_podgroups() -> list[Permission]:
-    watches = (Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in WATCHED_OWNERS)
+def _for_podgroups(kinds: Iterable[OwnerKind]) -> list[Permission]:
+    watches = (Permission(verb="watch", group=kind.group, resource=kind.plural) for kind in kinds)
     return [_on(POD_GROUPS, "create"), _on(POD_GROUPS, "patch"), *watches]
 
 

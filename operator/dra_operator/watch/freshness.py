@@ -84,12 +84,18 @@ class Freshness:
 
 async def list_metadata(api: Api, resource: Resource, selector: str = "") -> AsyncIterator[Json]:
     """Yield all objects of a kind, or those of a field selector, with their metadata only. Raises `ApiError`."""
-    path = f"{resource.path}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
-    token = ""
-    while True:
-        page = await api.request("GET", path + (f"&continue={quote(token)}" if token else ""), accept=NAMES_ONLY)
+    async for page in list_pages(api, resource.path, NAMES_ONLY, selector):
         for item in page.get("items") or ():
             yield item
+
+
+async def list_pages(api: Api, collection: str, accept: str, selector: str = "") -> AsyncIterator[Json]:
+    """Yield the pages of a list. Raises `ApiError`."""
+    path = f"{collection}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
+    token = ""
+    while True:
+        page = await api.request("GET", path + (f"&continue={quote(token)}" if token else ""), accept=accept)
+        yield page
         token = (page.get("metadata") or {}).get("continue") or ""
         if not token:
             return

@@ -23,6 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
+WOULD_EXCEED = "queue {} would exceed"
 FREES_QUOTA = (
     ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
 )
@@ -47,7 +48,7 @@ class Ceiling(NamedTuple):
         total, bound = figure(name, self.used + amounts.get(name, 0)), figure(name, self.bound)
         noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
         figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
-        message = f"queue {self.queue} would exceed its {name} {noun}: {figures}{remark}"
+        message = f"{WOULD_EXCEED.format(self.queue)} its {name} {noun}: {figures}{remark}"
         return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA)
 
 

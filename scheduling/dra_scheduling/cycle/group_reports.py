@@ -8,9 +8,9 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.kai_reasons import reason_details, scheduling_condition
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import Job, JobKey
@@ -18,7 +18,11 @@ from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
-from dra_scheduling.model.podgroups import GroupResources, PodGroupStatus, SchedulingCondition, SchedulingReason
+from dra_scheduling.model.podgroups import (
+    GroupResources,
+    PodGroupStatus,
+    ReasonDetails,
+)
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.queue_status import quantities
 from dra_scheduling.state.assignments import Nominated
@@ -27,7 +31,6 @@ SCHEDULED, UNSCHEDULABLE, DISRUPTION_TARGET = "Scheduled", "Unschedulable", "Dis
 NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
 PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
 """Every gang goes through these on its way."""
-KAI_REASONS = frozenset({OVER_QUOTA, OVER_LIMIT, "QueueDoesNotExist"})
 
 
 class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
@@ -40,6 +43,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     scheduled: Condition
     stale: Condition | None
     resources: GroupResources
+    details: ReasonDetails | None = None
     disruption: Condition | None = None
 
     @property
@@ -64,6 +68,7 @@ def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCond
         scheduled=scheduled,
         stale=_stale(cluster, job, placed),
         resources=_resources(cluster, job, placed, pending),
+        details=reason_details(cluster, job, scheduled, pending),
     )
 
 
@@ -128,13 +133,7 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
     if not report.is_waiting:
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled
-    unschedulable = SchedulingCondition(
-        type="UnschedulableOnNodePool",
-        status="True",
-        node_pool="default",
-        reasons=(SchedulingReason(why.reason if why.reason in KAI_REASONS else "PodSchedulingErrors", why.message),),
-        last_transition_time=why.last_transition_time,
-    )
+    unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions)
     return PodGroupStatus(conditions, (unschedulable,), report.resources)
 
 

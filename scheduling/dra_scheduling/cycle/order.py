@@ -7,6 +7,7 @@ from typing import NamedTuple
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.membership import LAST_TASK, task_order
 from dra_scheduling.model.pods import Pod, Rank
 
 Age = tuple[str, float]
@@ -35,6 +36,7 @@ class JobTurn(NamedTuple):
     fullness: Fullness
     age: Age
     job: Rank
+    task: int
     pod: Rank
 
 
@@ -66,11 +68,13 @@ class JobPositions:
         queue = job.queue if cluster.queues and place is None else NO_QUEUE
         # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
         if not job.is_gang and (not cluster.queues or cluster.jobs.group_of(pod) is None):
-            missing, age, rank = 1, (pod.metadata.creation_timestamp, arrived), pod.rank
+            missing, age, rank, task = 1, (pod.metadata.creation_timestamp, arrived), pod.rank, LAST_TASK
         else:
-            missing, age, rank = self._missing_of(job), (job.created, arrived), job.rank
+            missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
+            # A task priority goes before the order in which the members arrived.
+            age = (job.created, arrived if task == LAST_TASK else 0.0)
         fullness = Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
-        return JobTurn(queue, -job.priority, place is None, place or 0, fullness, age, rank, pod.rank)
+        return JobTurn(queue, -job.priority, place is None, place or 0, fullness, age, rank, task, pod.rank)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
         """Return about the pods that are placed in this pod's turn."""

@@ -15,6 +15,7 @@ from dra_scheduling.fit.inter_pod_affinity import AffinityDomains, AntiAffinityD
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.jobs.membership import member_rank
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
@@ -138,7 +139,7 @@ class NextStep:
 
     def _sort_into_kinds(self) -> None:
         ready: list[tuple[Pod, PodClass | Refusal, list[ObjectKey]]] = []
-        for pod in sorted(self.pods, key=lambda pod: pod.rank):
+        for pod in sorted(self.pods, key=member_rank):
             resolved = usable_claims(self._cluster, pod)
             if isinstance(resolved, Refusal):
                 self.unready[pod.key] = resolved

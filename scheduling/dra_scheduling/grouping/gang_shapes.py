@@ -7,7 +7,7 @@ import msgspec
 
 from dra_scheduling.jobs.job import Segments
 from dra_scheduling.jobs.membership import LEADER, WORKERS, subgroup_name
-from dra_scheduling.jobs.owner_kinds import LWS_WORKER, REPLICA_TYPE
+from dra_scheduling.jobs.owner_kinds import JOB_ROLE, LWS_WORKER, REPLICA_TYPE
 from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
 from dra_scheduling.model.podgroups import NO_CONSTRAINT, SubGroup, TopologyConstraint
 from dra_scheduling.model.pods import Pod
@@ -128,9 +128,7 @@ def _kubeflow_job(given: ShapeInput) -> GangShape:
 def _mpi_job(given: ShapeInput) -> GangShape:
     spec = given.workload.spec
     minimum = _kubeflow_minimum(spec, spec.mpi_replica_specs)
-    roles = {
-        pod.metadata.labels.get(key) for pod in given.pods for key in ("training.kubeflow.org/job-role", REPLICA_TYPE)
-    }
+    roles = {pod.metadata.labels.get(key) for pod in given.pods for key in (JOB_ROLE, REPLICA_TYPE)}
     if spec.launcher_creation_policy == "WaitForWorkersReady" and "launcher" not in roles:
         minimum -= spec.mpi_replica_specs.get("Launcher", WorkloadPart()).size
     return GangShape(max(minimum, 1))

@@ -1,6 +1,7 @@
 """Says which PodGroups should exist, given pods, their owners and custom workloads in any order."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from functools import reduce
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -9,9 +10,23 @@ from dra_scheduling.basics.times import duration_of
 from dra_scheduling.grouping.gang_shapes import SHAPES, GangShape, ShapeInput, UngroupableError, annotated_shape
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
-from dra_scheduling.jobs.membership import Grouping, GroupSource, class_name, label_group_key, membership_of
+from dra_scheduling.jobs.membership import (
+    Grouping,
+    GroupSource,
+    class_name,
+    is_relay,
+    membership_of,
+    relay_key,
+)
 from dra_scheduling.jobs.owner_index import LONGEST_LINEAGE, OwnerIndex
-from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind, default_class, owner_kind
+from dra_scheduling.jobs.owner_kinds import (
+    WATCHED_OWNERS,
+    GroupedBy,
+    OwnerKind,
+    default_class,
+    group_and_kind,
+    owner_kind,
+)
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.ids import ObjectKey
@@ -41,19 +56,22 @@ class Ungroupable(NamedTuple):
 
 class _Wanted(NamedTuple):
     owner: OwnerReference
+    top: OwnerReference | None
+    """Where the chain of custom workloads starts."""
     pods: dict[ObjectKey, Pod]
 
 
 class PodGrouper:
     """The methods that take in a change return the groups that it may concern."""
 
-    def __init__(self, scheduler_names: frozenset[str]) -> None:
+    def __init__(self, scheduler_names: frozenset[str], kinds: Iterable[OwnerKind] = WATCHED_OWNERS) -> None:
+        self._kinds = {(one.group, one.kind): one for one in kinds}
         self._scheduler_names = scheduler_names
         self._owners = OwnerIndex()
         self._pods: dict[ObjectKey, Pod] = {}
         self._group_of: dict[ObjectKey, JobKey] = {}
         self._wanted: dict[JobKey, _Wanted] = {}
-        self._labelled: dict[JobKey, OwnerReference] = {}
+        self._relayed: dict[JobKey, OwnerReference] = {}
         self._workloads: dict[WorkloadKey, CustomWorkload] = {}
         self._dependents: dict[WorkloadKey, set[JobKey]] = {}
         """The groups that were derived from each workload, or found it missing."""
@@ -63,7 +81,7 @@ class PodGrouper:
     @property
     def groups(self) -> list[JobKey]:
         """All groups that are wanted."""
-        return sorted({*self._wanted, *self._labelled})
+        return sorted({*self._wanted, *self._relayed})
 
     def apply(self, value: KubernetesObject) -> set[JobKey]:
         """Take in an object; all but pods and their owners are ignored."""
@@ -92,15 +110,19 @@ class PodGrouper:
             return set()
         namespace = name.key.namespace
         touched = set(self._dependents.get(name, ()))
+        if name.kind.is_relayed:
+            if before is not None:
+                self._relayed.pop(relay_key(namespace, before.reference), None)
+            if after is not None and not after.metadata.is_deleting:
+                self._relayed[relay_key(namespace, after.reference)] = after.reference
+            touched |= {relay_key(namespace, one.reference) for one in (before, after) if one is not None}
         for key in touched:
             self._link(key)
-        if name.kind.grouped_by is GroupedBy.LABELS:
-            if before is not None:
-                self._labelled.pop(label_group_key(namespace, before.reference), None)
-            if after is not None and OwnerTerms.of(after.metadata).queue and not after.metadata.is_deleting:
-                self._labelled[label_group_key(namespace, after.reference)] = after.reference
-            touched |= {label_group_key(namespace, one.reference) for one in (before, after) if one is not None}
         return touched
+
+    def kind_of(self, owner: OwnerReference) -> OwnerKind | None:
+        """Return the kind of an owner if it is a watched one."""
+        return self._kinds.get(group_and_kind(owner))
 
     def workloads(self, kind: OwnerKind) -> list[WorkloadKey]:
         """Return the known workloads of a kind."""
@@ -112,12 +134,14 @@ class PodGrouper:
 
     def group(self, key: JobKey) -> PodGroup | Ungroupable | None:
         """Return the PodGroup as it should be; None if it is not wanted, or its workload is not known."""
+        if key in self._relayed:
+            labels = MANAGED_BY | _terms_of(self._chain(key)).relayed_labels
+            owners = (self._relayed[key],)
+            return PodGroup(ObjectMeta(name=key.name, namespace=key.namespace, labels=labels, owner_references=owners))
         try:
-            if key in self._wanted:
-                return self._of_pods(key, self._wanted[key])
-            return self._of_labels(key, self._labelled[key]) if key in self._labelled else None
+            return self._of_pods(key, self._wanted[key]) if key in self._wanted else None
         except UngroupableError as error:
-            return Ungroupable(self._wanted[key].owner if key in self._wanted else self._labelled[key], str(error))
+            return Ungroupable(self._wanted[key].owner, str(error))
 
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
         bare = {**raw, "spec": {}}
@@ -134,12 +158,16 @@ class PodGrouper:
         touched: set[JobKey] = set()
         for key in pods:
             pod = self._pods[key]
-            membership = membership_of(pod, self._owners.apply_pod(pod), Grouping.SNAPSHOT)
+            lineage = self._owners.apply_pod(pod)
+            membership = membership_of(pod, lineage, Grouping.SNAPSHOT)
             touched |= self._leave(key)
             is_alive = not pod.is_finished and not pod.metadata.is_deleting
             if is_alive and membership is not None and membership.source is GroupSource.OWNER:
                 self._group_of[key] = membership.job
-                self._wanted.setdefault(membership.job, _Wanted(membership.owner, {})).pods[key] = pod
+                owner, known = membership.owner, self._wanted.get(membership.job)
+                top = owner if owner_kind(owner).grouped_by is GroupedBy.SPEC else lineage.top
+                self._wanted[membership.job] = _Wanted(owner, top, known.pods if known else {})
+                self._wanted[membership.job].pods[key] = pod
                 touched.add(membership.job)
                 self._link(membership.job)
         return touched
@@ -165,40 +193,45 @@ class PodGrouper:
 
     def _lineage(self, key: JobKey) -> Iterator[WorkloadKey]:
         """Yield the group's custom workload and those above it; the last one may not be known."""
-        owner = self._wanted[key].owner if key in self._wanted else None
+        owner = self._wanted[key].top if key in self._wanted else self._relayed.get(key)
         for _ in range(LONGEST_LINEAGE):
-            if owner is None or not owner_kind(owner).plural:
+            if owner is None or (kind := self.kind_of(owner)) is None:
                 return
-            name = WorkloadKey(owner_kind(owner), ObjectKey(key.namespace, owner.name))
+            name = WorkloadKey(kind, ObjectKey(key.namespace, owner.name))
             yield name
             owner = self._workloads[name].metadata.controller if name in self._workloads else None
 
-    def _of_labels(self, key: JobKey, owner: OwnerReference) -> PodGroup:
-        workload = self._workloads[WorkloadKey(owner_kind(owner), ObjectKey(key.namespace, owner.name))]
-        terms = _inherited(OwnerTerms.of(workload.metadata))
-        return _pod_group(key, owner, GangShape(1), terms)
+    def _chain(self, key: JobKey) -> list[CustomWorkload]:
+        return [self._workloads[name] for name in self._lineage(key) if name in self._workloads]
 
     def _of_pods(self, key: JobKey, wanted: _Wanted) -> PodGroup | None:
         first = min(wanted.pods.values(), key=lambda pod: pod.rank)
         lineage, owner = self._owners.lineage(first), wanted.owner
         of_pod, default = lineage.terms.over(OwnerTerms.of(first.metadata)), lineage.default_class
-        names = [name for name in self._lineage(key) if name in self._workloads]
-        chain, terms = [self._workloads[name] for name in names], NO_TERMS
-        for one in chain:
-            terms = terms.below(OwnerTerms.of(one.metadata))
+        chain = self._chain(key)
+        terms = _terms_of(chain)
         if owner_kind(owner).grouped_by is not GroupedBy.SPEC:
-            terms = terms.over(of_pod)
+            terms = lineage.terms.below(_inherited(terms)).over(of_pod)
             shape = annotated_shape(terms)
         elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
             return None
-        elif names[0] in self._unreadable:
-            raise UngroupableError(self._unreadable[names[0]])
+        elif problem := self._unreadable.get(next(self._lineage(key))):
+            raise UngroupableError(problem)
         else:
             terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
             shape = SHAPES[owner.kind](ShapeInput(chain[0], terms, list(wanted.pods.values())))
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return _pod_group(key, owner, shape, replace(terms, priority_class=named))
+
+
+def is_empty_relay(group: PodGroup) -> bool:
+    """Whether the group is the relay of an owner without labels. It is not created, but one that exists is emptied."""
+    return is_relay(group.metadata) and group.metadata.labels == MANAGED_BY
+
+
+def _terms_of(chain: Iterable[CustomWorkload]) -> OwnerTerms:
+    return reduce(OwnerTerms.below, (OwnerTerms.of(one.metadata) for one in chain), NO_TERMS)
 
 
 def _inherited(terms: OwnerTerms) -> OwnerTerms:

@@ -106,6 +106,8 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     preemption_delay: float = 0.0
     staleness_grace: float | None = None
     """None for the default, negative for never."""
+    marks_unschedulable: bool = True
+    """Whether its pending pods get the reason Unschedulable, to which autoscalers react."""
     fault: Refusal | None = None
     """Why no member can be scheduled: the group is missing or invalid."""
 

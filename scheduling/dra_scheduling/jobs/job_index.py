@@ -11,7 +11,16 @@ from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.kai_groups import job_of_group
 from dra_scheduling.jobs.kubernetes_jobs import job_of_kubernetes_group
 from dra_scheduling.jobs.member_tally import CountedMember, MemberTally
-from dra_scheduling.jobs.membership import Grouping, GroupSource, Membership, lone_job, membership_of, missing_group
+from dra_scheduling.jobs.membership import (
+    Grouping,
+    GroupSource,
+    Membership,
+    is_relay,
+    lone_job,
+    member_rank,
+    membership_of,
+    missing_group,
+)
 from dra_scheduling.jobs.owner_index import OwnerIndex
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
 from dra_scheduling.model.base import ObjectMeta
@@ -70,7 +79,7 @@ class JobIndex:
         if membership is None:
             return None
         job = self._jobs.get(membership.job)
-        if job is not None or membership.source is GroupSource.OPTIONAL:
+        if job is not None:
             return job
         # Such a pod waits if it is pending, and counts as a lone pod if it runs.
         return replace(self._lone_job(pod), fault=missing_group(membership))
@@ -168,6 +177,8 @@ class JobIndex:
         """Take over an object. Only the watchers are told, since it concerns no pods but the members."""
         meta = value.metadata
         match value:
+            case PodGroup() if is_relay(meta):
+                self._regroup(self._pods(self._owners.set_relay(value.key, meta)))
             case PodGroup() | KubernetesPodGroup():
                 job = job_of_group(value) if isinstance(value, PodGroup) else job_of_kubernetes_group(value)
                 self.groups[job.key] = value
@@ -194,6 +205,7 @@ class JobIndex:
             self._class_changed(key.name)
         else:
             name = JobKey(key.namespace, key.name, KIND_NAMES[kind])
+            self._regroup(self._pods(self._owners.set_relay(key, None) if kind is PodGroup else ()))
             self.groups.pop(name, None)
             self.set_job(name, None)
         return ClusterEvent.NOTHING
@@ -260,7 +272,7 @@ class JobIndex:
                 del self._tallies[membership.job]
 
     def _pods(self, keys: Iterable[ObjectKey]) -> list[Pod]:
-        return sorted(filter(None, map(self._placements.pods.get, keys)), key=lambda pod: pod.rank)
+        return sorted(filter(None, map(self._placements.pods.get, keys)), key=member_rank)
 
     def _topology_changed(self, name: str) -> None:
         for job in self:

@@ -33,6 +33,7 @@ def job_of_group(group: PodGroup) -> Job:
         last_start=meta.annotations.get(LAST_START_ANNOTATION, ""),
         preemption_delay=duration_of(spec.preemption_delay) or 0.0,
         staleness_grace=duration_of(spec.staleness_grace_period),
+        marks_unschedulable=spec.mark_unschedulable is not False,
         fault=None if problem is None else invalid_group(key, problem),
     )
 

@@ -11,14 +11,22 @@ from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.owner_index import Lineage
 from dra_scheduling.jobs.owner_kinds import GROVE_GANG, GroupedBy
 from dra_scheduling.jobs.owner_terms import OwnerTerms
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, POD_GROUP_ANNOTATION, SUBGROUP_LABEL, PriorityClass
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.podgroups import (
+    DEFAULT_QUEUE,
+    POD_GROUP_ANNOTATION,
+    SUBGROUP_LABEL,
+    TASK_PRIORITY_LABEL,
+    PriorityClass,
+)
+from dra_scheduling.model.pods import Pod, Rank
 
 LONGEST_OWNER_NAME = 200
 """This leaves room for a UID and an index within the 253 characters of a name."""
 LEADER, WORKERS = "leader", "workers"
+LAST_TASK = 10**18
+_TASK_PRIORITY = re.compile(r"[0-9]{1,17}")
 _NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
 
 
@@ -41,8 +49,6 @@ class GroupSource(Enum):
     """The role `podgroups` writes it, and the pod waits."""
     UNSEEN_OWNER = auto()
     """The pod waits until its owner is known."""
-    OPTIONAL = auto()
-    """Without an object the pod is a job of its own."""
     MEMORY = auto()
     """Without an object the group follows from its pods."""
 
@@ -73,15 +79,34 @@ def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership 
     return None if terms.skip == "true" else _without_gang(pod, lineage, terms)
 
 
+def task_order(pod: Pod) -> int:
+    """Return a sort key within a job: Kubeflow's master or launcher, then the highest task priority, then the rest."""
+    labels = pod.metadata.labels
+    if labels.get(kinds.JOB_ROLE) in {"master", "launcher"}:
+        return -LAST_TASK
+    written = labels.get(TASK_PRIORITY_LABEL)
+    return -int(written) if written and _TASK_PRIORITY.fullmatch(written) else LAST_TASK
+
+
+def member_rank(pod: Pod) -> tuple[int, Rank]:
+    """Return the place of a pod among the members of its job."""
+    return task_order(pod), pod.rank
+
+
 def group_key(namespace: str, owner: OwnerReference, suffix: str = "") -> JobKey:
     """Return the key of an owner's group. The name is KAI's."""
     parts = ("pg", owner.name[:LONGEST_OWNER_NAME].rstrip("."), owner.uid, suffix)
     return JobKey(namespace, "-".join(filter(None, parts)))
 
 
-def label_group_key(namespace: str, owner: OwnerReference) -> JobKey:
-    """Return the key of the group that carries an owner's labels. The owner may be KAI's, so the name must differ."""
-    return group_key(namespace, owner, "pods")
+def relay_key(namespace: str, owner: OwnerReference) -> JobKey:
+    """Return the key of the PodGroup that relays an owner's labels. KAI may group that owner, so the name differs."""
+    return group_key(namespace, owner, "labels")
+
+
+def is_relay(group: ObjectMeta) -> bool:
+    """Whether a PodGroup relays the labels of its owner, and so is no job."""
+    return any(group.name == relay_key(group.namespace, one).name for one in group.owner_references[:1])
 
 
 def subgroup_name(text: str) -> str:
@@ -111,8 +136,6 @@ def _in_gang(pod: Pod, owner: OwnerReference) -> Membership:
 
 def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
     owner, meta = lineage.subject, pod.metadata
-    if owner is not None and lineage.kind.grouped_by is GroupedBy.LABELS:
-        return Membership(label_group_key(meta.namespace, owner), GroupSource.OPTIONAL, owner)
     # Such a group only orders turns and victims within a queue. Pods that name no queue stay as cheap as they were.
     if not terms.queue:
         return None

@@ -1,4 +1,8 @@
-"""Follows controller references through Kubernetes' own workload kinds, of which only metadata is read."""
+"""Follows controller references through Kubernetes' own workload kinds, of which only metadata is read.
+
+The scheduler watches no custom kind. What it knows of such an owner comes from a relay: a PodGroup without members, on
+which the role `podgroups` repeats the owner's labels.
+"""
 
 from typing import NamedTuple
 
@@ -6,12 +10,15 @@ import msgspec
 
 from dra_scheduling.jobs.owner_kinds import (
     DEPLOYMENT,
+    KNATIVE_SERVICE,
+    KNATIVE_SERVICE_LABEL,
     LWS_NAME,
     TRAIN,
     UNKNOWN_OWNER,
     GroupedBy,
     OwnerKind,
     default_class,
+    group_and_kind,
     owner_kind,
 )
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
@@ -23,14 +30,14 @@ from dra_scheduling.model.workloads import OwnerObject
 
 LONGEST_LINEAGE = 8
 """Owner references can form a cycle."""
-AWAITED = frozenset({("batch/v1", "Job"), ("apps/v1", "StatefulSet"), ("apps/v1", "ReplicaSet")})
+AWAITED = frozenset({("batch", "Job"), ("apps", "StatefulSet"), ("apps", "ReplicaSet")})
 """The kinds that create pods, and whose metadata can make a gang of them."""
 
 
 class OwnerKey(NamedTuple):
     """Identifies an owner."""
 
-    api_version: str
+    group: str
     kind: str
     namespace: str
     name: str
@@ -40,7 +47,7 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     """What the owners of a pod say about it.
 
     `subject` is the owner that decides about the group, and `kind` its entry. `unseen` is an owner that could make the
-    pod part of a gang and that is not known.
+    pod part of a gang and that is not known. `top` is the last owner that the references lead to.
     """
 
     subject: OwnerReference | None = None
@@ -48,6 +55,7 @@ class Lineage(msgspec.Struct, frozen=True, kw_only=True):
     terms: OwnerTerms = NO_TERMS
     default_class: str = TRAIN
     unseen: OwnerReference | None = None
+    top: OwnerReference | None = None
 
 
 NO_LINEAGE = Lineage()
@@ -74,6 +82,9 @@ class OwnerIndex:
 
     def __init__(self) -> None:
         self._owners: dict[OwnerKey, _Owner] = {}
+        self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
+        """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
+        self._relayed: dict[ObjectKey, tuple[OwnerKey, str]] = {}
         self._families: dict[tuple[str, OwnerReference], _Family] = {}
         self._family_of: dict[ObjectKey, _Family] = {}
         self._readers: dict[OwnerKey, set[OwnerReference]] = {}
@@ -115,14 +126,34 @@ class OwnerIndex:
 
     def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
         """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
-        name = OwnerKey(KIND_OF[kind].api_versions[0], KIND_OF[kind].name, *key)
+        name = OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key)
         if meta is None:
             self._owners.pop(name, None)
         else:
             self._owners[name] = _Owner(meta.uid, _parent(meta), OwnerTerms.of(meta))
+        return self._retrace(name)
+
+    def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
+        """Take over the metadata of a relay, or with None forget it; return the pods whose lineage has changed."""
+        names = set()
+        if key in self._relayed:
+            name, uid = self._relayed.pop(key)
+            names.add(name)
+            del self._relays[name][uid]
+            if not self._relays[name]:
+                del self._relays[name]
+        if meta is not None:
+            owner = meta.owner_references[0]
+            name = OwnerKey(*group_and_kind(owner), key.namespace, owner.name)
+            names.add(name)
+            self._relayed[key] = name, owner.uid
+            self._relays.setdefault(name, {})[owner.uid] = _Owner(owner.uid, None, OwnerTerms.of(meta))
+        return [pod for one in sorted(names) for pod in self._retrace(one)]
+
+    def _retrace(self, name: OwnerKey) -> list[ObjectKey]:
         changed: list[ObjectKey] = []
         for controller in tuple(self._readers.get(name, ())):
-            family = self._families[key.namespace, controller]
+            family = self._families[name.namespace, controller]
             before = family.lineage
             self._trace(family)
             if family.lineage != before:
@@ -145,9 +176,10 @@ class OwnerIndex:
         chain: dict[OwnerKey, OwnerReference] = {}
         terms, unseen, reference = NO_TERMS, None, controller
         for _ in range(LONGEST_LINEAGE):
-            key = OwnerKey(reference.api_version, reference.kind, namespace, reference.name)
+            key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
-            owner = self._owners.get(key)
+            relays = self._relays.get(key, {})
+            owner = self._owners.get(key) or relays.get(reference.uid or min(relays, default=""))
             if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
                 unseen = reference if key[:2] in AWAITED else None
                 break
@@ -156,9 +188,14 @@ class OwnerIndex:
                 break
             reference = owner.parent
         owners = tuple(chain.values())
-        subject = _subject(owners, terms)
+        subject = _subject(owners)
         lineage = Lineage(
-            subject=subject, kind=owner_kind(subject), terms=terms, default_class=default_class(owners), unseen=unseen
+            subject=subject,
+            kind=owner_kind(subject),
+            terms=terms,
+            default_class=default_class(owners),
+            unseen=unseen,
+            top=owners[-1],
         )
         return lineage, frozenset(chain)
 
@@ -168,11 +205,13 @@ def _parent(meta: ObjectMeta) -> OwnerReference | None:
     # The workers of a LeaderWorkerSet belong to their leader pod, whose StatefulSet is named after the set.
     if parent is not None and parent.kind == "Pod" and LWS_NAME in meta.labels:
         return OwnerReference("apps/v1", "StatefulSet", meta.labels[LWS_NAME])
+    # This saves the watches of Knative's Revisions and Configurations.
+    if parent is not None and parent.kind == "Revision" and KNATIVE_SERVICE_LABEL in meta.labels:
+        return OwnerReference(parent.api_version, KNATIVE_SERVICE.kind, meta.labels[KNATIVE_SERVICE_LABEL])
     return parent
 
 
-def _subject(owners: tuple[OwnerReference, ...], terms: OwnerTerms) -> OwnerReference:
-    top = owner_kind(owners[-1]).grouped_by
-    if top is GroupedBy.SPEC or (top is GroupedBy.LABELS and not terms.asks_for_gang):
+def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:
+    if owner_kind(owners[-1]).grouped_by is GroupedBy.SPEC:
         return owners[-1]
     return next((one for one in owners if owner_kind(one) is DEPLOYMENT), owners[0])

@@ -42,6 +42,7 @@ ANNOTATION_FIELDS = {
     "kai.scheduler/staleness-grace-period": "staleness_grace",
     SKIP_KEY: "skip",
 }
+RELAYED_LABELS = (QUEUE_LABEL, "project", "priorityClassName", PREEMPTIBILITY_LABEL)
 _LABELS, _ANNOTATIONS = frozenset(LABEL_FIELDS), frozenset(ANNOTATION_FIELDS)
 _NO_GANG = frozenset({"", "0", "1"})
 
@@ -87,6 +88,11 @@ class OwnerTerms(msgspec.Struct, frozen=True):
     def queue_name(self) -> str:
         """The queue, empty if none is named."""
         return self.queue or self.project
+
+    @property
+    def relayed_labels(self) -> dict[str, str]:
+        """The labels that set queue, class and preemptibility like these terms."""
+        return {key: value for key in RELAYED_LABELS if (value := getattr(self, LABEL_FIELDS[key]))}
 
     @property
     def constraint(self) -> TopologyConstraint:

@@ -11,6 +11,7 @@ POD_GROUP_ANNOTATION = "pod-group-name"
 SUBGROUP_LABEL = "kai.scheduler/subgroup-name"
 QUEUE_LABEL = "kai.scheduler/queue"
 PREEMPTIBILITY_LABEL = "kai.scheduler/preemptibility"
+TASK_PRIORITY_LABEL = "kai.scheduler/task-priority"
 LAST_START_ANNOTATION = "kai.scheduler/last-start-timestamp"
 PREEMPTIBLE, NON_PREEMPTIBLE = "preemptible", "non-preemptible"
 DEFAULT_QUEUE = "default-queue"
@@ -62,11 +63,31 @@ class PodGroupSpec(Value, frozen=True):
     staleness_grace_period: str = ""
 
 
+class QueueDetails(Value, frozen=True):
+    """The figures of the queue that refused a group, at the time of the refusal."""
+
+    name: str = ""
+    queue_requested_resources: dict[str, Quantity] = {}
+    queue_deserved_resources: dict[str, Quantity] = {}
+    queue_allocated_resources: dict[str, Quantity] = {}
+    queue_allocated_non_preemptible_resources: dict[str, Quantity] = {}
+    queue_resource_limits: dict[str, Quantity] = {}
+    pod_group_requested_resources: dict[str, Quantity] = {}
+    pod_group_requested_non_preemptible_resources: dict[str, Quantity] = {}
+
+
+class ReasonDetails(Value, frozen=True):
+    """What tools can read in place of a message."""
+
+    queue_details: QueueDetails | None = None
+
+
 class SchedulingReason(Value, frozen=True):
     """One reason for which a group waits."""
 
     reason: str = ""
     message: str = ""
+    details: ReasonDetails | None = None
 
 
 class SchedulingCondition(Value, frozen=True):

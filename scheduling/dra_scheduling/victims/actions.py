@@ -18,6 +18,7 @@ from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import NoVictims, Victims, VictimSearch
 
+DELAYED = "preemption: delayed until "
 SPARING_STEPS = 2_000
 """What the second search of a reclaim may spend, on top of three times the first."""
 MEMBER_STEPS = 2_000
@@ -151,5 +152,5 @@ def _ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))
         if now < (end := seconds_of(start) + job.preemption_delay):
-            return SearchResult(message=f"preemption: delayed until {time_of(end)}", retry_at=end)
+            return SearchResult(message=DELAYED + time_of(end), retry_at=end)
     return None

@@ -6,6 +6,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.membership import LAST_TASK, task_order
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
@@ -111,7 +112,7 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
     has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(candidates[0])
     for one in reversed(_in_order(candidates)) if has_surplus and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
-        if one in gone or broken is job.root:
+        if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue
         together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
         for other in together - gone:
@@ -123,7 +124,16 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
 
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:
-    return tuple(sorted(pods, key=lambda one: (one.started, one.pod.metadata.name)))
+    return tuple(sorted(pods, key=lambda one: (task_order(one.pod), one.started, one.pod.metadata.name)))
+
+
+def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant]) -> bool:
+    """Whether a member of a lower task priority would have to take the pod's place in the minimum of its leaf."""
+    order = task_order(one.pod)
+    if order == LAST_TASK:
+        return False
+    minimum = next((group.minimum for group in one.job.root.leaves() if group.name == one.leaf), 0)
+    return sum(other not in gone and task_order(other.pod) <= order for other in leaf) <= minimum
 
 
 def _broken_by(root: MemberGroup, counts: dict[str, int], leaf: str) -> MemberGroup | None:

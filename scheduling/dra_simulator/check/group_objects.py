@@ -45,6 +45,8 @@ class GroupChecks:
             for number, level in enumerate(value.spec.levels):
                 yield from self._label_remarks([level.node_label], f"$.spec.levels[{number}].nodeLabel")
         elif isinstance(value, PodGroup | KubernetesPodGroup):
+            if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
+                yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
             job = self._jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
             if job is not None and job.fault is not None:
                 yield error("$.spec", job.fault.message)

@@ -20,3 +20,8 @@ the submitter of a RayJob: {chain: {Pod: {}, Job: {}, RayJob: {}}, job: x defaul
 JobSet: {chain: {Pod: {}, Job: {}, JobSet: {}}, job: &waits x default-queue 50 PodGroupNotCreated}
 the launcher of an MPIJob: {chain: {Pod: {}, Job: {}, MPIJob: {}}, job: *waits}
 a group of Kubernetes that is missing: {chain: {Pod: {}}, spec: {schedulingGroup: {podGroupName: g}}, job: *waits}
+a step keeps its own class in the queue of its Workflow: {chain: {Pod: {priorityClassName: build}, Workflow: *q}, job: x q 100}
+the class of a Workflow: {chain: {Pod: {}, Workflow: {priorityClassName: build}}, job: x default-queue 100}
+the queue of a RayJob holds for its submitter: {chain: {Pod: {}, Job: {}, RayJob: *q}, job: pg-x-u q 50}
+Knative: {chain: {Pod: {}, Deployment: {serving.knative.dev/service: x}, Revision: {}, Service: *q}, job: x q 125}
+kinds that are named in the settings: {chain: {Pod: {}, Step: {priorityClassName: build}, Flow: *q}, job: pg-x-u q 100}

@@ -11,7 +11,6 @@ from dra_scheduling.grouping.gang_shapes import LWS_SIZE, SHAPES, ShapeInput
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.jobs.owner_kinds import OWNER_KINDS, GroupedBy
 from dra_scheduling.jobs.owner_terms import NO_TERMS
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.wire import read_as, write_value
@@ -43,7 +42,7 @@ def test_a_workload_gets_its_groups(case: Json) -> None:
     found = [shape(job.root, Counter(jobs.leaf_of(job, pod) for pod in jobs.members(job))) for job in jobs]
     assert case["problem"] in str(world.problems) if "problem" in case else not world.problems
     assert found == list(map(str, case.get("groups", ())))
-    for group in world.of(PodGroup):
+    for group in jobs.groups.values():
         assert case.get("has", {}).items() <= write_value(group.spec).items()
 
 

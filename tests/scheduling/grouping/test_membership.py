@@ -9,16 +9,19 @@ import yaml
 from dra_builders.groups import member_of, pod_group
 from dra_builders.shorthand import Json
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey, is_empty_relay
 from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, Job
 from dra_scheduling.jobs.membership import Grouping
-from dra_scheduling.jobs.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS
+from dra_scheduling.jobs.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS, watched_owners
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.podgroups import PriorityClass
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import PodGroup, PriorityClass
 from dra_scheduling.model.queues import Queue
-from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read
+from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read, write_value
 
 CASES = yaml.safe_load(Path(__file__).with_name("owners.yaml").read_text())
 VERSIONS = {one.kind: f"{one.group}/v1" for one in OWNER_KINDS} | {kind: api for api, kind in KINDS}
+WATCHED = {one.kind: one for one in watched_owners(["Step=example.com/v2/steps", "Flow=example.com/v2/flows"])}
 CLASSES = [
     PriorityClass(ObjectMeta(name=name), value)
     for name, value in {"train": 50, "build": 100, "inference": 125, "system-node-critical": 10**9}.items()
@@ -62,9 +65,9 @@ def test_owners_decide_the_job_in_any_order_of_arrival(case: Json) -> None:
     chain = [
         owned(kind, owner, case.get("spec"), labels=case["chain"][kind])
         for kind, owner in zip(kinds, [*kinds[1:], ""], strict=True)
-        if (VERSIONS.get(kind), kind) in KINDS
+        if (VERSIONS.get(kind), kind) in KINDS and kind not in WATCHED
     ]
-    for order in permutations([*chain, QUEUE]):
+    for order in permutations([*chain, *relays_of(case["chain"]), QUEUE]):
         cluster = cluster_with(*order[:2], *CLASSES, *order[2:])
         job = job_in(cluster)
         assert (
@@ -73,6 +76,29 @@ def test_owners_decide_the_job_in_any_order_of_arrival(case: Json) -> None:
         for value in order:
             cluster.remove(type(value), key_of(value))
         assert list(cluster.jobs) == []
+
+
+def relays_of(chain: dict[str, Json], uid: str = "u") -> list[PodGroup]:
+    """Returns what the role podgroups writes for the custom kinds of a chain."""
+    grouper = PodGrouper(frozenset(), WATCHED.values())
+    for kind, owner in zip(chain, [*list(chain)[1:], ""], strict=True):
+        if kind in WATCHED:
+            metadata = write_value(owned("Pod", owner, labels=chain[kind], uid=uid).metadata)
+            raw = {"apiVersion": f"{WATCHED[kind].group}/v2", "kind": kind, "metadata": metadata}
+            grouper.set_workload(WorkloadKey(WATCHED[kind], ObjectKey("default", "x")), raw)
+            uid += "-owner"
+    return [one for one in map(grouper.group, grouper.groups) if isinstance(one, PodGroup) and not is_empty_relay(one)]
+
+
+def test_the_relay_of_an_earlier_owner_of_the_same_name_changes_nothing() -> None:
+    (old,), (new,) = (relays_of({"Workflow": {"project": uid}}, uid) for uid in ("earlier", "u"))
+    cluster, queues = cluster_with(owned("Pod", "Workflow"), new, old), []
+
+    for relay in (old, new):
+        queues.append(job_in(cluster).queue)
+        cluster.remove(PodGroup, relay.key)
+
+    assert (*queues, job_in(cluster).queue) == ("u", "u", "default-queue")
 
 
 def test_without_queues_a_pod_keeps_its_own_priority() -> None:

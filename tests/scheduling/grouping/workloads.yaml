@@ -25,8 +25,7 @@ an unknown kind with annotated pods:
   of: example.com/v1 Thing
   spec: {replicas: 2, template: {metadata: {annotations: {kai.scheduler/batch-min-member: "2"}}, spec: *podspec}}
   groups: [2]
-a Workflow: {of: argoproj.io/v1alpha1 Workflow, spec: {}, groups: []}
-a Workflow with a queue: {of: argoproj.io/v1alpha1 Workflow, labels: {kai.scheduler/queue: q}, spec: {}, groups: [1/0], has: {queue: q}}
+a Workflow is no group: {of: argoproj.io/v1alpha1 Workflow, labels: {kai.scheduler/queue: q}, spec: {}, groups: []}
 
 JobSet:
   of: &jobset jobset.x-k8s.io/v1alpha2 JobSet

@@ -12,10 +12,12 @@ from dra_operator.roles.podgroups.workload_watch import WatchingApi, WorkloadWat
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.grouping.pod_grouper import MANAGED_BY, PodGrouper, Ungroupable
+from dra_scheduling.grouping.pod_grouper import MANAGED_BY, PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.jobs.membership import is_relay
+from dra_scheduling.jobs.owner_kinds import watched_owners
+from dra_scheduling.jobs.owner_terms import OwnerTerms
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.wire import KubernetesObject, write, write_value
@@ -41,13 +43,16 @@ class PodGroupsRole:
         leadership: Leadership,
     ) -> None:
         self._api, self._cache, self._tell, self._leadership = api, cache, tell, leadership
-        self._grouper = PodGrouper(settings.scheduler_name)
-        self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._touch) for kind in WATCHED_OWNERS}
+        kinds = watched_owners(settings.owner_kinds)
+        self._grouper = PodGrouper(settings.scheduler_name, kinds)
+        self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._touch) for kind in kinds}
         self._queue: WorkQueue[JobKey] = WorkQueue("podgroups")
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object."""
         self._touch([JobKey(*value.key)] if isinstance(value, PodGroup) else self._grouper.apply(value))
+        if (owner := value.metadata.controller) and (kind := self._grouper.kind_of(owner)):
+            self._watches[kind].expect()
 
     def removed(self, value: KubernetesObject) -> None:
         """Take note that an object is gone."""
@@ -89,19 +94,24 @@ class PodGroupsRole:
             self._warn(key, wanted)
         elif wanted is not None:
             try:
-                await self._write(wanted, self._stored(key))
+                answer = await self._write(wanted, self._stored(key))
             except ApiError as error:
                 if error.code in {HTTPStatus.UNPROCESSABLE_ENTITY, HTTPStatus.FORBIDDEN}:
                     self._warn(key, Ungroupable(wanted.metadata.owner_references[0], str(error)))
                 raise
+            if answer and (lost := _managed(wanted)["spec"].keys() - answer.get("spec", {}).keys()):
+                problem = f"the installed CRD drops {', '.join(sorted(lost))}; upgrade it, or apply the one in crds/"
+                self._warn(key, Ungroupable(wanted.metadata.owner_references[0], problem))
 
-    async def _write(self, wanted: PodGroup, stored: PodGroup | None) -> None:
+    async def _write(self, wanted: PodGroup, stored: PodGroup | None) -> Json | None:
+        """Return the group as the server has stored it, None if there was nothing to write."""
         if stored is None:
-            await self._api.request("POST", POD_GROUPS.collection_path(wanted.key.namespace), write(wanted))
-        elif MANAGED_BY.items() <= stored.metadata.labels.items():
-            patch = _merge_patch(_managed(stored), _managed(wanted))
-            if patch:
-                await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
+            path = POD_GROUPS.collection_path(wanted.key.namespace)
+            return None if is_empty_relay(wanted) else await self._api.request("POST", path, write(wanted))
+        patch = _merge_patch(_managed(stored), _managed(wanted))
+        if patch and MANAGED_BY.items() <= stored.metadata.labels.items():
+            return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
+        return None
 
     def _warn(self, key: JobKey, why: Ungroupable) -> None:
         owner = why.owner
@@ -116,7 +126,8 @@ def _managed(group: PodGroup) -> Json:
     """Return the part of a group that this role keeps up to date."""
     spec = {name: value for name, value in write_value(group.spec).items() if name not in LEFT_TO_USERS}
     segments = {SEGMENTS_ANNOTATION: group.metadata.annotations.get(SEGMENTS_ANNOTATION)}
-    return {"metadata": {"annotations": segments}, "spec": spec}
+    labels = OwnerTerms.of(group.metadata).relayed_labels if is_relay(group.metadata) else {}
+    return {"metadata": {"annotations": segments, "labels": labels}, "spec": spec}
 
 
 def _merge_patch(before: Json, after: Json) -> Json:

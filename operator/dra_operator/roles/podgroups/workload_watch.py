@@ -9,6 +9,7 @@ from urllib.parse import quote
 from dra_kube.api import JSON, Api, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.logs import log
+from dra_operator.watch.freshness import list_pages
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind
@@ -17,7 +18,6 @@ from dra_scheduling.model.ids import ObjectKey
 ABSENT_SECONDS = 30.0
 """How often a kind that is not served is looked for. A pod of that kind cuts the wait short."""
 RECONNECT_SECONDS = 1.0
-PAGE = 200
 METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 
 _log = log("podgroups")
@@ -42,6 +42,10 @@ class WorkloadWatch:
         self._needed = asyncio.Event()
         self._is_served = False
 
+    def expect(self) -> None:
+        """Look for the kind now if it was not served, since an object of it seems to exist."""
+        self._needed.set()
+
     async def exists(self, key: ObjectKey) -> bool:
         """Ask the server for a workload that the watch has not shown. Raises `ApiError`."""
         kind = self._kind
@@ -49,7 +53,7 @@ class WorkloadWatch:
             path = f"/apis/{kind.group}/{version}/namespaces/{key.namespace}/{kind.plural}/{quote(key.name, safe='')}"
             with suppress(MissingError):
                 await self._api.request("GET", path, accept=METADATA.format(""))
-                self._needed.set()
+                self.expect()
                 return True
         return False
 
@@ -97,16 +101,13 @@ class WorkloadWatch:
             await asyncio.sleep(RECONNECT_SECONDS)
 
     async def _list(self, path: str, api_version: str) -> str:
-        listed, token = set(), ""
-        while True:
-            query = f"?limit={PAGE}&continue={quote(token)}"
-            page = await self._api.request("GET", path + query, accept=self._accept.format("List"))
+        listed = set()
+        async for page in list_pages(self._api, path, self._accept.format("List")):
             for raw in page.get("items") or ():
                 listed.add(self._key(raw))
                 self._take(raw, api_version)
-            if not (token := page["metadata"].get("continue")):
-                self._keep_only(listed)
-                return str(page["metadata"]["resourceVersion"])
+        self._keep_only(listed)
+        return str(page["metadata"]["resourceVersion"])
 
     def _key(self, raw: Json) -> WorkloadKey:
         return WorkloadKey(self._kind, ObjectKey(raw["metadata"].get("namespace", ""), raw["metadata"]["name"]))

@@ -50,6 +50,11 @@ class GroupSampler:
                 self._victims[job.key] = pod.metadata.uid
                 self._changed.add(job.key)
 
+    def unmarked(self, decisions: Decisions) -> frozenset[str]:
+        """Return the UIDs of the refused pods whose group has `markUnschedulable: false`."""
+        jobs = ((one.pod, self._cluster.jobs.group_of(one.pod)) for one in decisions.conditions)
+        return frozenset(pod.metadata.uid for pod, job in jobs if job is not None and not job.marks_unschedulable)
+
     def run(self, now: float) -> float:
         """Take a sample if one is due, and return when the next one is. No statement may be open."""
         if self._changed and now >= self._due:

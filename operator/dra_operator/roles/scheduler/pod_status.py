@@ -7,7 +7,7 @@ wait for a claim that is made from a template, is not written at once, and told 
 
 import asyncio
 import heapq
-from collections.abc import Callable
+from collections.abc import Callable, Container
 
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
@@ -24,6 +24,7 @@ from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
 UNSCHEDULABLE = "Unschedulable"
+NOT_MARKED = "NotScheduled"
 # The API server itself says so, in its own words.
 GATED = "SchedulingGated"
 # Whoever makes claims from templates says in Events of its own why it could not.
@@ -82,8 +83,8 @@ class PodStatusWriter:
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
 
-    def decided(self, outcome: Outcome | Nominated) -> None:
-        """Take note of what a cycle decided about a pod."""
+    def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = ()) -> None:
+        """Take note of what a cycle decided about a pod. `unmarked` are UIDs of pods that autoscalers are to ignore."""
         if isinstance(outcome, Assignment):
             self.forget(outcome.pod.metadata.uid)
             return
@@ -95,7 +96,8 @@ class PodStatusWriter:
             told = self._tell(outcome.pod, reason, outcome.message, summary=reason, patience=PASSING_SECONDS)
             told.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
         else:
-            told = self._tell(outcome.pod, UNSCHEDULABLE, outcome.message, summary=reason)
+            shown = NOT_MARKED if outcome.pod.metadata.uid in unmarked else UNSCHEDULABLE
+            told = self._tell(outcome.pod, shown, outcome.message, summary=reason)
             self._event(told, FAILED_SCHEDULING)
 
     def _nominated(self, outcome: Nominated) -> None:

@@ -208,13 +208,13 @@ class SchedulerRole:
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
-        self._call(self._decided, decisions)
+        self._call(self._decided, decisions, self._group_sampler.unmarked(decisions))
         self._group_sampler.decided(decisions)
 
-    def _decided(self, decisions: Decisions) -> None:
+    def _decided(self, decisions: Decisions, unmarked: frozenset[str]) -> None:
         self._groups.evict(decisions.stale)
         for outcome in decisions.outcomes:
-            self._status.decided(outcome)
+            self._status.decided(outcome, unmarked)
         for promised in decisions.withdrawn_promises:
             self._writer.withdraw(promised)
         for group in (*decisions.bind_groups, *decisions.promises):

@@ -5,6 +5,7 @@ import asyncio
 from msgspec.structs import replace
 
 from dra_builders import manifests
+from dra_builders.shorthand import merged
 from dra_kube.api import Json
 from dra_operating.api import ApiInMemory
 from dra_operator.api.leases import Leadership
@@ -31,7 +32,7 @@ class PatchedApi(ApiInMemory):
 
     async def patch(self, path: str, body: Json) -> Json:
         self.patched.set()
-        return await super().patch(path, body)
+        return merged(self.objects[path], await super().patch(path, body))
 
 
 async def test_an_owner_that_flaps_costs_one_patch_and_only_of_our_own_fields() -> None:

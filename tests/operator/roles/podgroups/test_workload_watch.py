@@ -5,12 +5,13 @@ from collections.abc import AsyncIterator
 
 from dra_kube.api import Json
 from dra_operating.api import ApiInMemory
-from dra_operator.roles.podgroups.workload_watch import PAGE, WorkloadWatch
+from dra_operator.roles.podgroups.workload_watch import WorkloadWatch
+from dra_operator.watch.freshness import PAGE
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 
 (MPI,) = (one for one in WATCHED_OWNERS if one.kind == "MPIJob")
-LIST = f"/apis/kubeflow.org/v1/mpijobs?limit={PAGE}&continue="
+LIST = f"/apis/kubeflow.org/v1/mpijobs?limit={PAGE}"
 
 
 def workload(name: str) -> Json:
@@ -30,7 +31,7 @@ class ExpiringApi(ApiInMemory):
 async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
     api, grouper, seen = ExpiringApi(), PodGrouper(frozenset()), asyncio.Queue[str]()
     api.put(LIST, {"metadata": {"continue": "more"}, "items": [workload("a")]})
-    api.put(f"{LIST}more", {"metadata": {}, "items": [workload("b")]})
+    api.put(f"{LIST}&continue=more", {"metadata": {}, "items": [workload("b")]})
 
     def note(_: object) -> None:
         seen.put_nowait("".join(one.key.name for one in grouper.workloads(MPI)))

@@ -4,6 +4,8 @@ import math
 
 import pytest
 
+from dra_builders.gpu_worlds import queue
+from dra_builders.groups import pod_group
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects
 from dra_operator.metrics import REGISTRY
@@ -64,14 +66,49 @@ def test_the_status_says_why_and_is_written_once(group: Json, pods: Json, reason
 
 def test_the_status_has_the_figures_and_reasons_of_kai() -> None:
     spec = {"resources": {"cpu": {"quota": 2000, "limit": 2000}}}
-    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
+    limited = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "q"}, "spec": spec}
     pods = {"p": TWO, "r": {"group": "g", "runs": "n"}}
-    report = Sampled(objects={"q": queue}, groups={"g": {"min": 3, "queue": "q"}}, pods=pods).report
+    report = Sampled(objects={"q": limited}, groups={"g": {"min": 3, "queue": "q"}}, pods=pods).report
 
     status = pod_group_status(report, PodGroupStatus(), NOW)
 
     assert write_value(status.resources_status) == {"requested": {"cpu": "3"}, "allocated": {"cpu": "1"}}
     assert status.scheduling_conditions[0].reasons[0].reason == "OverLimit"
+
+
+def test_the_details_are_those_of_the_queue_that_refuses_and_stay_with_their_message() -> None:
+    queues = {
+        "top": queue("top", {"resources": {"cpu": {"quota": 1000, "limit": 2000}}}),
+        "q": queue("q", {"spec": {"parentQueue": "top"}}),
+    }
+    first, later = (
+        Sampled(objects=queues, groups={"g": {"min": 3, "queue": "q"}}, pods={"p": TWO | {"count": count}}).report
+        for count in (4, 5)
+    )
+
+    status = pod_group_status(first, PodGroupStatus(), NOW)
+
+    written: Json = write_value(status.scheduling_conditions[0].reasons[0])
+    figures = written["details"]["queueDetails"]
+    assert figures.pop("name") == "top"
+    assert {name: one["cpu"] for name, one in figures.items() if one} == {
+        "queueRequestedResources": "4",
+        "queueDeservedResources": "1",
+        "queueAllocatedResources": "0",
+        "queueAllocatedNonPreemptibleResources": "0",
+        "queueResourceLimits": "2",
+        "podGroupRequestedResources": "3",
+    }
+    assert pod_group_status(later, status, LATER).scheduling_conditions == status.scheduling_conditions
+
+
+def test_a_preemption_delay_is_a_reason_of_its_own() -> None:
+    group = pod_group("g", {}) | {"spec": {"minMember": 2, "preemptionDelay": "5m"}}
+    report = Sampled(objects={"g": group}, pods={"low": {"count": 4, "runs": "n"}, "p": TWO | {"priority": 9}}).report
+
+    (condition,) = pod_group_status(report, PodGroupStatus(), NOW).scheduling_conditions
+
+    assert [one.reason for one in condition.reasons] == ["PodSchedulingErrors", "PreemptionDelayNotElapsed"]
 
 
 def test_the_group_of_another_scheduler_is_left_alone() -> None:
