@@ -53,12 +53,13 @@ class Barrier:
 class Member:
     """One BindRequest at the barrier of its gang."""
 
-    __slots__ = ("_after", "_ports", "_request", "barrier", "size")
+    __slots__ = ("_after", "_has_seen_first", "_ports", "_request", "barrier", "size")
 
     def __init__(self, ports: Ports, request: BindRequest, gang: BindGang, barrier: Barrier) -> None:
         self._ports = ports
         self._request = request
         self._after = ObjectKey(request.metadata.namespace, gang.after) if gang.after else None
+        self._has_seen_first = False
         self.size = gang.size
         self.barrier = barrier
 
@@ -92,8 +93,10 @@ class Member:
         if after is None or ((pod := view.pod(after)) is not None and pod.spec.node_name):
             return None
         request, failure = view.bind_request(after), f"pod {after.name}, which comes first, was not bound"
-        if request is None:
-            return self._time_left(settings.patience_seconds, failure)
+        if request is None or pod is None:
+            patience = settings.stand_back_seconds if self._has_seen_first else settings.patience_seconds
+            return self._time_left(patience, failure)
+        self._has_seen_first = True
         if request.phase != FAILED:
             return self._time_left(settings.patience_seconds + settings.binding_timeout_seconds, failure)
         # An older failure is about an earlier decision, which the scheduler is replacing at this moment.

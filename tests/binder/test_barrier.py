@@ -148,6 +148,7 @@ LOSSES: dict[str, Callable[[GangWorld], None]] = {
 @pytest.mark.parametrize("loss", LOSSES)
 def test_a_loss_of_a_prepared_member_fails_the_gang_at_once(loss: str) -> None:
     world = with_slow_member()
+    world.add_member("s", BindGang("surplus", 1, after="a"))
     world.server.later.append((7.0, lambda: LOSSES[loss](world)))
 
     world.finish()

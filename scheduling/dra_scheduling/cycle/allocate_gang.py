@@ -14,18 +14,17 @@ from dra_scheduling.jobs.job import Job
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome
 
+SETTLED = ClusterEvent.MEMBERS | ClusterEvent.ROOM
+"""Binds and promises end with one of these, whether they succeed or not."""
+
 
 def allocate_gang(
     cluster: Cluster, job: Job, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
 ) -> tuple[Sequence[Outcome], int]:
     """Return what becomes of pending members, counted in the cluster at once, and the search steps."""
     leader = _awaited_member(cluster, job)
-    if leader and not cluster.jobs.has_minimum(job):
-        # A bind has failed, or a restart found only some BindRequests. The others are about to be undone, so members
-        # that were bound now would run below the minimum.
-        message = f"{job.key} waits until the BindRequests of its last attempt have ended"
-        refusal = Refusal(reason="GangBeingBound", message=message, wake=ClusterEvent.MEMBERS | ClusterEvent.ROOM)
-        return [waiting(pod, refusal) for pod in pods], 0
+    if isinstance(leader, Refusal):
+        return [waiting(pod, leader) for pod in pods], 0
     outer = cluster.open_statement
     with cluster.statement() if outer is None else nullcontext(outer) as trial:
         start = trial.checkpoint()
@@ -46,7 +45,18 @@ def allocate_gang(
     return (*placed, *found.refusals), found.steps
 
 
-def _awaited_member(cluster: Cluster, job: Job) -> str:
-    """Return the name of a member that is being bound while none is bound yet; empty if there is none to wait for."""
-    tally = cluster.jobs.tally(job)
-    return min(tally.being_bound, default="") if not tally.bound and (job.root.minimum > 1 or job.root.children) else ""
+def _awaited_member(cluster: Cluster, job: Job) -> str | Refusal:
+    """Return a member of the minimum that is to be bound first, if any; or why no member may be placed now."""
+    tally, root = cluster.jobs.tally(job), job.root
+    # Victims go one by one. The replacement of the first must not be bound as if the others were staying.
+    if tally.victims and not root.is_satisfied_above(tally.victims, tally.counts - tally.victims):
+        return Refusal(reason="GangBeingEvicted", message=f"{job.key} is being evicted", wake=SETTLED)
+    if tally.bound or not (tally.being_bound or tally.followers) or not (root.minimum > 1 or root.children):
+        return ""
+    # If a follower stood in for a lost member of the minimum, the two would wait for each other.
+    if tally.being_bound and root.is_satisfied(tally.counts - tally.followers):
+        return min(tally.being_bound)
+    # A bind has failed, or a restart found only some BindRequests. The others are about to be undone, so members
+    # that were bound now would run below the minimum.
+    message = f"{job.key} waits until the BindRequests of its last attempt have ended"
+    return Refusal(reason="GangBeingBound", message=message, wake=SETTLED)

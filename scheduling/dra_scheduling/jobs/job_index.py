@@ -260,7 +260,13 @@ class JobIndex:
         if pod is None or pod.metadata.is_deleting or key not in self._keys(job):
             return None
         if at.is_committed(key):
-            return CountedMember(self.leaf_of(job, pod), at.node_of(key), bool(pod.spec.node_name))
+            return CountedMember(
+                self.leaf_of(job, pod),
+                at.node_of(key),
+                bool(pod.spec.node_name),
+                at.follows(pod),
+                at.is_victim(pod.metadata.uid),
+            )
         return CountedMember(self.leaf_of(job, pod)) if has_completed(pod) else None
 
     def _touch_member(self, pod: ObjectKey) -> None:

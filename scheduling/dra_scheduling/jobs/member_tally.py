@@ -15,12 +15,14 @@ class CountedMember(NamedTuple):
     leaf: str
     node: str = ""
     is_bound: bool = False
+    follows: bool = False
+    is_victim: bool = False
 
 
 class MemberTally:
     """Touched members are read again before the next question. A rollback touches them too, so it needs no inverse."""
 
-    __slots__ = ("_members", "being_bound", "bound", "counts", "job", "nodes", "touched")
+    __slots__ = ("_members", "being_bound", "bound", "counts", "followers", "job", "nodes", "touched", "victims")
 
     def __init__(self, job: Job, members: Iterable[ObjectKey]) -> None:
         self.job, self.touched = job, set(members)
@@ -29,7 +31,10 @@ class MemberTally:
         """By leaf and node, the number of placed members."""
         self.bound = 0
         self.being_bound: dict[str, int] = {}
-        """The keys are the names of the placed members that are not bound yet."""
+        """The keys are the names of the placed members that are not bound yet, but for the followers."""
+        self.followers = Counter[str]()
+        """By leaf, the surplus that waits for the minimum to be bound."""
+        self.victims = Counter[str]()
         self._members: dict[ObjectKey, CountedMember] = {}
 
     def refresh(self, read: Callable[[Job, ObjectKey], CountedMember | None]) -> None:
@@ -44,9 +49,13 @@ class MemberTally:
 
     def _count(self, name: str, member: CountedMember, step: int) -> None:
         add_count(self.counts, member.leaf, step)
+        if member.is_victim:
+            add_count(self.victims, member.leaf, step)
         if member.node:
             add_count(self.nodes.setdefault(member.leaf, {}), member.node, step)
             if member.is_bound:
                 self.bound += step
+            elif member.follows:
+                add_count(self.followers, member.leaf, step)
             else:
                 add_count(self.being_bound, name, step)

@@ -117,6 +117,13 @@ class Commitments:
         """Whether a promise evicts the pod."""
         return pod_uid in self.plans.victims
 
+    def follows(self, pod: Pod) -> bool:
+        """Whether the pod is to be bound only after another member of its gang."""
+        if (plan := self.plans.get(pod.metadata.uid)) is not None:
+            return bool(plan.assignment.follows)
+        request = self._own_request(pod)
+        return bool(request and request.spec.gang and request.spec.gang.after)
+
     def takes_room(self, pod_uid: str) -> bool:
         """Whether the pod is counted on a node."""
         return pod_uid in self._key_of

@@ -69,6 +69,18 @@ def test_the_surplus_is_bound_only_after_the_minimum() -> None:
     assert found == [(("p-00", "p-01"), "", False), (("p-00", "p-01"), "", False), ((), "p-00", False)]
 
 
+@pytest.mark.parametrize("written", [0, 2])
+def test_the_surplus_does_not_stand_in_for_a_minimum_that_failed(written: int) -> None:
+    world = World(racks("8:a"), {**PAIR, "pods": {"p": members("4x1")}})
+    first, second, *surplus = world.decide().assignments
+
+    world.add(failed(first), failed(second), *map(bind_request, surplus[:written]))
+    assert world.reasons() == ["GangBeingBound"] * 2
+
+    world.add(*map(failed, surplus))
+    assert world.groups() == [["p-00", "p-01"], ["p-02"], ["p-03"]]
+
+
 def test_a_gang_that_does_not_fit_leaves_the_room_to_others() -> None:
     world = World(racks("1:a"), PAIR, {"pods": {"z": {"asks": members("1x1")["asks"]}}})
 

@@ -102,6 +102,19 @@ def test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backof
     assert len(world.scheduler.cluster.placements.promised()) == 2
 
 
+def test_a_gang_that_is_half_evicted_gets_no_new_member_unless_the_rest_stays() -> None:
+    member = {**LOW, "group": "g"}
+    world = decided({**GANG, "pods": {"k": member, "l": member, "h": {**HIGH, "gpus": 2}}})
+    world.remove(Pod, "k")
+
+    add(world, nodes={"b": {"gpus": 1}}, pods={"new": {"gpus": 1, "group": "g"}})
+    assert (world.placed, world.says["new"]) == ({}, "PodGroup default/g is being evicted")
+
+    world.remove(Pod, "h")
+    world.run(2)
+    assert world.placed == {"new": "b"}
+
+
 def test_a_higher_priority_takes_over_a_nomination_and_its_victim() -> None:
     world = decided(ONE)
     add(world, pods={"top": {**HIGH, "priority": 20}})
