@@ -30,13 +30,12 @@ from dra_scheduling.jobs.owner_kinds import (
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PodGroup, PodGroupSpec
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup, PodGroupSpec
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as
 
-MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 NEVER_STALE = "-1s"
 
 

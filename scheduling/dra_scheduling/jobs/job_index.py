@@ -36,8 +36,11 @@ JobWatcher = Callable[[Sequence[Pod]], object]
 
 
 def has_completed(pod: Pod) -> bool:
-    """Whether the pod has done its work. One that is deleted and exits with 0 has the phase Succeeded, too."""
-    return pod.status.phase == "Succeeded" and not pod.metadata.is_deleting
+    """Whether the pod has done its work.
+
+    One that exits with 0 when it is deleted has the phase Succeeded, too. So has a server whose node shuts down.
+    """
+    return pod.status.phase == "Succeeded" and not pod.metadata.is_deleting and pod.spec.restart_policy != "Always"
 
 
 class JobIndex:
@@ -135,8 +138,9 @@ class JobIndex:
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
-        times = (seconds_of(pod.status.start_time) for pod in self.placed(job))
-        return max(seconds_of(job.last_start), min(filter(None, times), default=0.0))
+        times = [when for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))] or [0.0]
+        # The group's owner can write its time, and must not extend a min-runtime with that.
+        return min(max(seconds_of(job.last_start), min(times)), max(times))
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
@@ -295,10 +299,15 @@ class JobIndex:
     def _settle(self, key: JobKey) -> None:
         before = self._jobs.get(key)
         implied = min(self._implied.get(key, ()), key=_precedence, default=None)
-        if key in self._described:
+        sources = (self._memberships[pod].source for pod in self._members.get(key, ()))
+        in_memory = implied if all(source is GroupSource.MEMORY for source in sources) else None
+        if in_memory and isinstance(group := self.groups.get(key), PodGroup) and group.is_managed:
+            # The owner no longer asks for a gang, so nobody keeps this object up to date.
+            self._jobs[key] = replace(in_memory, uid=group.metadata.uid)
+        elif key in self._described:
             self._jobs[key] = self._completed(self._described[key], implied or Job(key=key))
-        elif implied and all(self._memberships[pod].source is GroupSource.MEMORY for pod in self._members[key]):
-            self._jobs[key] = implied
+        elif in_memory:
+            self._jobs[key] = in_memory
         else:
             self._jobs.pop(key, None)
         if self._jobs.get(key) != before:

@@ -15,6 +15,7 @@ TASK_PRIORITY_LABEL = "kai.scheduler/task-priority"
 LAST_START_ANNOTATION = "kai.scheduler/last-start-timestamp"
 PREEMPTIBLE, NON_PREEMPTIBLE = "preemptible", "non-preemptible"
 DEFAULT_QUEUE = "default-queue"
+MANAGED_BY = {"app.kubernetes.io/managed-by": "dra-scheduler"}
 
 
 class TopologyConstraint(Value, frozen=True):
@@ -127,6 +128,11 @@ class PodGroup(Value, frozen=True):
     def key(self) -> ObjectKey:
         """Namespace and name."""
         return ObjectKey(self.metadata.namespace, self.metadata.name)
+
+    @property
+    def is_managed(self) -> bool:
+        """Whether the role `podgroups` wrote it."""
+        return MANAGED_BY.items() <= self.metadata.labels.items()
 
 
 class TopologyLevel(Value, frozen=True):

@@ -106,6 +106,7 @@ class PodSpec(Value, frozen=True):
     host_users: bool = True
     scheduler_name: str = "default-scheduler"
     runtime_class_name: str = ""
+    restart_policy: str = ""
     containers: tuple[Container, ...] = ()
     init_containers: tuple[Container, ...] = ()
     overhead: dict[str, Quantity] = {}

@@ -10,6 +10,7 @@ X2 never: {group: {min: 3, spec: {stalenessGracePeriod: -1s}}, pods: *abc, then:
 X2 a member has completed: {group: {min: 3}, pods: *abc, then: {10: {a: Succeeded, b: Failed}}, evicted: {}}
 a completed member is deleted: {group: {min: 3}, pods: *abc, then: {10: {a: Succeeded}, 20: {a: gone}}, evicted: {}}
 a member that was stopped has not completed: {group: {min: 3}, pods: *abc, then: {10: {a: stopped}}, evicted: {70: b c}}
+nor has a server whose node shut down: {group: {min: 3}, pods: *abc, spec: {restartPolicy: Always}, then: {10: {a: Succeeded}}, evicted: {70: b c}}
 X3 a required subgroup: {group: {subgroups: &xy {x: {min: 2}, y: {min: 1}}}, pods: &tree {a: x, b: x, c: y}, then: *fails, evicted: {70: b c}}
 X3 an optional subgroup: {group: {minGroups: 1, subgroups: *xy}, pods: *tree, then: *fails, evicted: {70: b}}
 a refused eviction is repeated: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 85: {a: Running}}, stay: true, evicted: {70: b c, 80: b c}}

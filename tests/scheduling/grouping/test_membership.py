@@ -15,7 +15,7 @@ from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.jobs.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS, watched_owners
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup, PriorityClass
+from dra_scheduling.model.podgroups import MANAGED_BY, PodGroup, PodGroupSpec, PriorityClass
 from dra_scheduling.model.queues import Queue
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read, write_value
 
@@ -120,6 +120,19 @@ def test_a_pod_waits_for_its_owner_and_is_woken_by_it(kind: str) -> None:
 @pytest.mark.parametrize(("owner", "grouping"), [("Job", Grouping.SNAPSHOT), ("PyTorchJob", Grouping.OFF)])
 def test_a_pod_does_not_wait_for_what_cannot_come(owner: str, grouping: Grouping) -> None:
     assert fault_in(cluster_with(owned("Pod", owner), grouping=grouping)) == ""
+
+
+@pytest.mark.parametrize(("labels", "minimum"), [(MANAGED_BY, 1), ({}, 3)], ids=["ours", "foreign"])
+def test_our_group_ends_when_its_owner_no_longer_asks_for_a_gang(labels: Json, minimum: int) -> None:
+    queue = {"kai.scheduler/queue": "q"}
+    group = PodGroup(ObjectMeta(name="pg-x-u", namespace="default", labels=labels), PodGroupSpec(min_member=3))
+    gang = owned("Job", labels=queue, annotations={"kai.scheduler/batch-min-member": "3"})
+    cluster = cluster_with(group, gang, owned("Pod", "Job", creationTimestamp="2030-01-01T00:00:00Z"))
+
+    cluster.apply(owned("Job", labels=queue))
+    assert job_in(cluster).root.minimum == minimum
+    cluster.apply(gang)
+    assert job_in(cluster).root.minimum == 3
 
 
 def test_owners_in_a_cycle_do_no_harm() -> None:

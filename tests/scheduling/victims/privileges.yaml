@@ -70,3 +70,9 @@
   nodes: *halves
   quotas: {p: 4}
   pods: {bare: *p, l: {<<: *p, runs: b, moves: true, priority: 1}, h: *large}
+- name: a start time in the future does not extend the min-runtime
+  nodes: *two
+  quotas: {default-queue: {spec: {preemptMinRuntime: 1m}}}
+  groups: {g: {metadata: {annotations: {kai.scheduler/last-start-timestamp: "2999-01-01T00:00:00Z"}}}}
+  pods: {l: {runs: a, group: g}, h: {priority: 9, cpu: 2}}
+  victims: [l]

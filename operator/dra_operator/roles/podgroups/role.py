@@ -12,7 +12,7 @@ from dra_operator.roles.podgroups.workload_watch import WatchingApi, WorkloadWat
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.grouping.pod_grouper import MANAGED_BY, PodGrouper, Ungroupable, is_empty_relay
+from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
 from dra_scheduling.jobs.membership import is_relay
@@ -109,7 +109,7 @@ class PodGroupsRole:
             path = POD_GROUPS.collection_path(wanted.key.namespace)
             return None if is_empty_relay(wanted) else await self._api.request("POST", path, write(wanted))
         patch = _merge_patch(_managed(stored), _managed(wanted))
-        if patch and MANAGED_BY.items() <= stored.metadata.labels.items():
+        if patch and stored.is_managed:
             return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
         return None
 

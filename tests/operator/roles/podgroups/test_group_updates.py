@@ -13,10 +13,9 @@ from dra_operator.api_resources import POD_GROUPS
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
-from dra_scheduling.grouping.pod_grouper import MANAGED_BY
 from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.podgroups import PodGroup, PodGroupSpec
+from dra_scheduling.model.podgroups import MANAGED_BY, PodGroup, PodGroupSpec
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read, write
 
