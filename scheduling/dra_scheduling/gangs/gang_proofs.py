@@ -5,7 +5,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial, reduce
 from operator import and_
 
-from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import amount_text
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
@@ -13,6 +12,7 @@ from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.fit.pod_topology_spread import SpreadDomains
 from dra_scheduling.gangs.domain_room import fullest_first
 from dra_scheduling.gangs.member_view import MemberView
+from dra_scheduling.gangs.node_counts import LeastNeed, fewest_devices
 from dra_scheduling.gangs.node_room import UNBOUNDED, PodRoom
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import Shortfall, terms_of_class
@@ -114,7 +114,7 @@ def _demands(
     found: dict[Supply, tuple[int, set[str]]] = {}
     for view, count in counts.items():
         offers = sorted({cluster.nodes[node].offered for node in fitting[view]}, key=sorted)
-        needs = [_needs(cluster, view, offered) for offered in offers]
+        needs = [_needs(least) for least in map(view.rooms.bounds.counter.least_need, offers) if least]
         for supply, each in reduce(and_, needs).items() if needs else ():
             wanted, nodes = found.get(supply, (0, set()))
             nodes.update(fitting[view])
@@ -122,16 +122,13 @@ def _demands(
     return found
 
 
-def _needs(cluster: Cluster, view: MemberView, offered: frozenset[str]) -> Counter[Supply]:
-    need = view.pod_class.needs.on(offered, cluster.classes)
+def _needs(least: LeastNeed) -> Counter[Supply]:
     found: Counter[Supply] = Counter()
-    if isinstance(need, Refusal):
-        return found
-    for name, amount in need.node.items():
+    for name, amount in least.resources.items():
         found[name] = amount
-    for first, *others in view.rooms.bounds.own_requests(need.query) if need.query else ():
-        if not others:
-            found[first.alternative.wish, first.alternative.class_name] += first.alternative.wanted or 1
+    for request in least.requests:
+        if len(request) == 1:
+            found[request[0].alternative.wish, request[0].alternative.class_name] += fewest_devices(request)
     return found
 
 

@@ -1,4 +1,7 @@
-"""Upper bounds on how many pods of one class a node holds. The rules decide; a bound only saves the search."""
+"""Upper bounds on how many pods of one class a node holds. The rules decide; a bound only saves the search.
+
+The count of `node_counts` is tightened by what it cannot see: ports, single requests, constraints and counters.
+"""
 
 from bisect import bisect_left
 from collections.abc import Hashable, Iterator, Sequence
@@ -10,9 +13,9 @@ from dra_scheduling.allocation.claim_requests import ConstraintKind
 from dra_scheduling.allocation.flat_requests import FlatRequest
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.allocation.search_space import SearchSpace
-from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.node_counts import DEVICES, Alternatives, NodeCounter, pods_within
 from dra_scheduling.state.node_state import NodeState
 
 UNBOUNDED = 1 << 30
@@ -30,34 +33,33 @@ class PodRoom(NamedTuple):
 
 
 class NodeRoom:
-    """Bounds for one class. `shared` are the indexes of its unallocated claims that several members use."""
+    """Bounds for one class. `shared` is as for `NodeCounter`."""
 
     def __init__(self, cluster: Cluster, pod_class: PodClass, shared: frozenset[int]) -> None:
         self._cluster, self._pod_class, self._shared = cluster, pod_class, shared
+        self.counter = NodeCounter(cluster, (pod_class,), shared)
         self._copies: dict[Hashable, int] = {}
 
     def on(self, state: NodeState) -> PodRoom:
         """Return the bound for a node. A device plugin and DRA both count, whichever serves the node."""
-        need = self._pod_class.needs.on(state.offered, self._cluster.classes)
-        if isinstance(need, Refusal):
+        counts = self.counter.on(state)
+        if counts is None:
             return PodRoom(0, "")
-        rooms = [PodRoom(max(state.free.get(name, 0), 0) // each, name) for name, each in need.node.items() if each]
+        query, requests = counts.least.queries[self._pod_class], counts.least.requests
+        pods = pods_within(counts.need, counts.free)
+        short = [name for name, each in counts.need.items() if counts.free[name] < (pods + 1) * each]
+        room = PodRoom(pods, _devices_text(requests) if DEVICES in short else min(short))
         if self._pod_class.ports:
-            rooms.append(PodRoom(1, "host ports"))
-        room = min(rooms)
-        return room if need.query is None else self._with_devices(room, need.query, state)
+            room = min(room, PodRoom(1, "host ports"))
+        if query is None or not requests or (DEVICES in counts.need and _is_plain_number(query)):
+            return room
+        return self._by_requests(room, query, requests, state)
 
-    def own_requests(self, query: ClaimQuery) -> list[tuple[FlatRequest, ...]]:
-        """Return the alternatives of each request that takes devices for every pod anew."""
-        return [
-            one
-            for one in query.asks
-            if one and one[0].claim_index not in self._shared and not one[0].alternative.is_admin
-        ]
-
-    def _with_devices(self, room: PodRoom, query: ClaimQuery, state: NodeState) -> PodRoom:
+    def _by_requests(
+        self, room: PodRoom, query: ClaimQuery, requests: Sequence[Alternatives], state: NodeState
+    ) -> PodRoom:
         pools = self._cluster.pools.on_node(state.place)
-        board, requests = SearchSpace(pools, self._cluster.ledger), self.own_requests(query)
+        board = SearchSpace(pools, self._cluster.ledger)
         # The change log does not name the nodes that lose a device in common, so such devices count as free here.
         common = sum(pool.everything << at for at, pool, _ in board.pools if self._cluster.pools.is_shared(pool.key))
         for alternatives in requests:
@@ -65,7 +67,7 @@ class NodeRoom:
             if pods <= room.pods:
                 room = PodRoom(pods, _devices_text([alternatives]))
         has_common = common and any(common & board.verdict(wish).usable for wish in query.wishes)
-        if room.pods <= 1 or not requests or has_common or _is_countable(query, board):
+        if room.pods <= 1 or has_common or _is_exact(query, board):
             return room
         seen = query.node_devices(pools, self._cluster.ledger)
         pods = room.pods if seen is None else self._most_copies(query, board, seen.content, room.pods)
@@ -102,13 +104,18 @@ def _bounds(ask: FlatRequest, query: ClaimQuery, board: SearchSpace, common: int
                 yield sum((devices & group).bit_count() // wanted for group in board.groups(source).values())
 
 
-def _is_countable(query: ClaimQuery, board: SearchSpace) -> bool:
-    """Whether counting devices gives the exact number."""
+def _is_plain_number(query: ClaimQuery) -> bool:
+    """Whether the claims ask for a number of devices and nothing else."""
+    return not query.rules and [bool(ask.alternative.wanted) for one in query.asks for ask in one] == [True]
+
+
+def _is_exact(query: ClaimQuery, board: SearchSpace) -> bool:
+    """Whether `_bounds` give the exact number."""
     has_parts = board.shareable or any(pool.profile.consumers for _, pool, _ in board.pools)
     is_one_request = sum(map(len, query.asks)) == 1
     return is_one_request and not has_parts and [rule.kind for rule in query.rules] in ([], [ConstraintKind.MATCH])
 
 
-def _devices_text(requests: Sequence[Sequence[FlatRequest]]) -> str:
+def _devices_text(requests: Sequence[Alternatives]) -> str:
     classes = sorted({ask.alternative.class_name for alternatives in requests for ask in alternatives})
     return f"devices of class {', '.join(classes)}"

@@ -8,7 +8,7 @@ import msgspec
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.victims.bounds import is_spare
+from dra_scheduling.victims.bounds import DemandRooms
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
@@ -133,7 +133,7 @@ def _rights(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettin
         return
     if occupants.cluster.queues:
         may_move = settings.consolidation and preemptor.job.is_preemptible and not preemptor.is_over_limit
-        if may_move and is_spare(occupants, preemptor.demands[0]):
+        if may_move and DemandRooms(occupants, preemptor.demands[0]).has_spare():
             yield Consolidate(occupants, preemptor)
         yield Reclaim(occupants, preemptor)
     preempt = Preempt(occupants, preemptor)

@@ -8,15 +8,14 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rules import refusals
-from dra_scheduling.state.node_state import NodeSignature, NodeState
-from dra_scheduling.victims.occupants import DEVICES, Occupant, Occupants
+from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter, NodeCounts, pods_within
+from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.victims.occupants import Occupant, Occupants
 
 NOT_HELPFUL = Refusal(
     reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
@@ -24,76 +23,60 @@ NOT_HELPFUL = Refusal(
 
 
 class PodDemand(msgspec.Struct, frozen=True):
-    """At least `count` pods have to be placed, each of one of the classes."""
+    """At least `count` pods have to be placed, each of one of the classes. `shared` is as for `NodeCounter`."""
 
     classes: tuple[PodClass, ...]
     count: int
-    shares_claims: bool = False
+    shared: frozenset[int]
 
 
-class NodeCounts(NamedTuple):
-    """What one pod needs on a node at least, and what is free there, by resource.
+class _Room(NamedTuple):
+    """A node's `counts`, None if it would refuse the pod even when empty. `spare` is what is free, counted in pods."""
 
-    A node is not `is_helpful` if it would refuse the pod even when empty. `spare` is what is free, counted in pods.
-    """
-
-    need: Mapping[str, int]
-    free: Mapping[str, int]
+    counts: NodeCounts | None
     spare: Mapping[str, float]
-    is_helpful: bool
 
 
-class _NodeDemand(NamedTuple):
-    """What is equal for all nodes of one signature: the counts without DRA devices, and how many of those it takes."""
+class DemandRooms:
+    """The room of nodes for one demand, kept until a node changes."""
 
-    counts: NodeCounts
-    classes: Sequence[PodClass] = ()
-    queries: Sequence[ClaimQuery] = ()
-    devices: int = 0
+    def __init__(self, occupants: Occupants, demand: PodDemand) -> None:
+        self.count = demand.count
+        self._nodes = occupants.cluster.nodes
+        self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
+        self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
 
+    def helpful(self, nodes: Iterable[str]) -> dict[str, NodeCounts]:
+        """Return the counts of those nodes on which evictions could help."""
+        return {node: counts for node in nodes if (counts := (self._known.get(node) or self._read(node)).counts)}
 
-class _DeviceCount(NamedTuple):
-    """Devices in reach that match. Partitions, shares and devices of several nodes are not `is_countable`."""
+    def has_spare(self) -> bool:
+        """Whether the free resources of all nodes together would meet the demand."""
+        for node in self._nodes.keys() - self._known.keys():
+            self._read(node)
+        rooms = [room.spare for room in self._known.values()]
 
-    usable: int
-    free: int
-    is_countable: bool
+        def suffices(name: str) -> bool:
+            parts = [room[name] for room in rooms if name in room]
+            return not parts or round(sum(parts), 6) >= self.count
 
+        # Devices come first because they are short most often.
+        return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
 
-def rooms_of(occupants: Occupants, demand: PodDemand, nodes: Iterable[str]) -> dict[str, NodeCounts]:
-    """Return the room of each node for the demand."""
-    known: dict[str, NodeCounts] = occupants.table((demand.classes, demand.shares_claims))
-    alike: dict[NodeSignature, _NodeDemand] = {}
-
-    def count(node: str) -> NodeCounts:
-        state = occupants.cluster.nodes[node]
-        if state.signature not in alike:
-            alike[state.signature] = _demand_on(occupants, demand, state)
-        return _room(occupants, alike[state.signature], state)
-
-    return {node: known.get(node) or known.setdefault(node, count(node)) for node in nodes}
-
-
-def is_spare(occupants: Occupants, demand: PodDemand) -> bool:
-    """Whether the free resources of all nodes together would meet the demand."""
-    known: dict[str, NodeCounts] = occupants.table((demand.classes, demand.shares_claims))
-    rooms_of(occupants, demand, occupants.on.keys() - known.keys())
-    rooms = [room.spare for room in known.values()]
-
-    def suffices(name: str) -> bool:
-        parts = [room[name] for room in rooms if name in room]
-        return not parts or round(sum(parts), 6) >= demand.count
-
-    # Devices come first because they are short most often.
-    return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
+    def _read(self, node: str) -> _Room:
+        state = self._nodes[node]
+        counts = self._counter.on(state)
+        helpful = counts if counts and _fits_when_empty(counts, state) else None
+        room = self._known[node] = _Room(helpful, _spare(counts) if counts else {})
+        return room
 
 
 class RoomBound:
     """The bound of one demand in one domain, kept up to date while occupants are released and restored."""
 
-    def __init__(self, occupants: Occupants, demand: PodDemand, nodes: Iterable[str]) -> None:
-        self.count = demand.count
-        self._rooms = {node: room for node, room in rooms_of(occupants, demand, nodes).items() if room.is_helpful}
+    def __init__(self, rooms: DemandRooms, nodes: Iterable[str]) -> None:
+        self.count = rooms.count
+        self._rooms = rooms.helpful(nodes)
         self._free = {node: dict(room.free) for node, room in self._rooms.items()}
         self._released: dict[Occupant, int] = {}
         self._slots = dict.fromkeys(self._rooms, 0)
@@ -110,8 +93,7 @@ class RoomBound:
         """For how many pods there is room at most."""
         while self._stale:
             node = self._stale.pop()
-            free = self._free[node]
-            slots = max(0, min([self.count, *[free[name] // need for name, need in self._rooms[node].need.items()]]))
+            slots = min(self.count, pods_within(self._rooms[node].need, self._free[node]))
             self._total += slots - self._slots[node]
             self._slots[node] = slots
         return self._total
@@ -177,56 +159,19 @@ def _too_few(name: str, text: str, found: int) -> Refusal:
     return Refusal(reason="TooFewVictims", message=message, wake=ClusterEvent.ROOM, found=found, found_text=text)
 
 
-def _demand_on(occupants: Occupants, demand: PodDemand, state: NodeState) -> _NodeDemand:
-    served = {
-        one: found
-        for one in demand.classes
-        if not isinstance(found := one.needs.on(state.offered, occupants.cluster.classes), Refusal)
-    }
-    if not served:
-        return _NodeDemand(NodeCounts({}, {}, {}, is_helpful=False))
-    first, *others = (one.node.amounts for one in served.values())
-    least = {name: min([amount, *[other.get(name, 0) for other in others]]) for name, amount in first.items()}
-    need = {name: amount for name, amount in least.items() if amount > 0}
-    free = {name: state.free.get(name, 0) for name in need}
-    spare = {DEVICES if is_extended_name(name) else name: max(free[name], 0) / need[name] for name in need}
-    is_helpful = all(state.allocatable.get(name, 0) >= amount for name, amount in need.items())
-    queries = [one.query for one in served.values()]
-    wanted = 0 if demand.shares_claims else min(map(_least_devices, queries))
-    return _NodeDemand(NodeCounts(need, free, spare, is_helpful), list(served), list(filter(None, queries)), wanted)
-
-
-def _room(occupants: Occupants, demand: _NodeDemand, state: NodeState) -> NodeCounts:
-    need, free, spare, is_large_enough = demand.counts
-    is_helpful = is_large_enough and any(
-        all(refusal.wake & ClusterEvent.ROOM for refusal in refusals(one.checks, state)) for one in demand.classes
+def _fits_when_empty(counts: NodeCounts, state: NodeState) -> bool:
+    least = counts.least
+    return (
+        counts.usable_devices >= counts.need.get(DEVICES, min(least.devices, 1))
+        and all(state.allocatable.get(name, 0) >= amount for name, amount in least.resources.items())
+        and any(all(why.wake & ClusterEvent.ROOM for why in refusals(one.checks, state)) for one in least.queries)
     )
-    if wanted := demand.devices:
-        devices = _count_devices(occupants, demand.queries, state)
-        is_helpful &= devices.usable >= (wanted if devices.is_countable else 1)
-        spare = {**spare, DEVICES: devices.free / wanted}
-        if devices.is_countable:
-            need, free = {**need, DEVICES: wanted}, {**free, DEVICES: devices.free}
-    return NodeCounts(need, free, spare, is_helpful)
 
 
-def _least_devices(query: ClaimQuery | None) -> int:
-    requests = () if query is None else query.asks
-    return sum(min(0 if ask.alternative.is_admin else ask.alternative.wanted or 1 for ask in one) for one in requests)
-
-
-def _count_devices(occupants: Occupants, queries: Sequence[ClaimQuery], state: NodeState) -> _DeviceCount:
-    cluster, shared = occupants.cluster, occupants.shared_pools.get(state.node.name, ())
-    usable, free, is_countable = 0, 0, True
-    for pool in cluster.pools.on_node(state.place):
-        mask = 0
-        for wish in (wish for query in queries for wish in query.wishes):
-            mask |= pool.verdict(wish).usable
-        if mask:
-            is_plain = not pool.shareable and pool.profile is NO_PROFILE
-            is_countable &= is_plain and pool.key not in shared
-            usable += mask.bit_count()
-            # Moving pods frees nothing of a shared pool, while small free partitions may add up to a large one.
-            if pool.key not in shared:
-                free += (pool.free_devices(cluster.ledger).free & (mask if is_plain else -1)).bit_count()
-    return _DeviceCount(usable, free, is_countable)
+def _spare(counts: NodeCounts) -> dict[str, float]:
+    """Return what is free, in pods. A pod can move between a device plugin and DRA, so both count as `DEVICES`."""
+    least, free = counts.least, counts.free
+    spare = {
+        DEVICES if is_extended_name(name) else name: max(free[name], 0) / each for name, each in least.resources.items()
+    }
+    return {**spare, DEVICES: counts.free_devices / least.devices} if least.devices else spare

@@ -10,6 +10,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, JobKey
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
@@ -19,8 +20,6 @@ from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.state.node_state import DAEMON_SET, charge_of
 
-DEVICES = "devices"
-"""Stands beside the names of resources for the number of DRA devices."""
 KEPT_TABLES = 64
 
 

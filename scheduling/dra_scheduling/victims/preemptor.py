@@ -1,7 +1,7 @@
 """The job for which victims are searched: its pending pods, what they demand, and where they could go."""
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 
 import msgspec
 
@@ -14,6 +14,7 @@ from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job
 from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
@@ -97,7 +98,7 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
     pods = next_step(cluster, [one.pod for one in refused])
     job = cluster.jobs.job_of(pods[0])
     classes: list[PodClass] = []
-    claims = Counter[object]()
+    claims: list[tuple[int, ObjectKey]] = []
     for pod in pods:
         resolved = usable_claims(cluster, pod)
         if isinstance(resolved, Refusal):
@@ -105,24 +106,30 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         found = cluster.pod_classes.class_of(pod, resolved, cluster.classes)
         if not isinstance(found, Refusal):
             classes.append(found)
-            claims.update(item.claim.key for item in resolved.unallocated)
+            claims += enumerate(item.claim.key for item in resolved.unallocated)
     count = NextStep(cluster, job, pods).size if job.is_gang else 1
     if len(classes) < count:
         return None
-    local, shares = Counter(one.local or one for one in classes), claims.total() > len(claims)
-    demands = [PodDemand(tuple(local), count, shares)]
-    for one, members in local.most_common(COUNTED_CLASSES) if len(local) > 1 else ():
-        if (least := count - (len(classes) - members)) > 0:
-            demands.append(PodDemand((one,), least, shares))
+    users = Counter(key for _, key in claims)
+    shared = frozenset(index for index, key in claims if users[key] > 1)
     return Preemptor(
         job=job,
         pods=pods,
         classes=tuple(dict.fromkeys(classes)),
-        demands=tuple(demands),
+        demands=tuple(_demands(classes, count, shared)),
         domains=_domains(cluster, job) if job.is_gang else None,
         is_over_limit=any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons),
         is_undecided=isinstance(refused[0], OutOfBudget),
     )
+
+
+def _demands(classes: Sequence[PodClass], count: int, shared: frozenset[int]) -> Iterator[PodDemand]:
+    """Yield the demand of all pods, then those of the largest classes. `classes` has an entry for each pod."""
+    local = Counter(one.local or one for one in classes)
+    yield PodDemand(tuple(local), count, shared)
+    for one, members in local.most_common(COUNTED_CLASSES) if len(local) > 1 else ():
+        if (least := count - (len(classes) - members)) > 0:
+            yield PodDemand((one,), least, shared)
 
 
 def _domains(cluster: Cluster, job: Job) -> list[list[str]]:

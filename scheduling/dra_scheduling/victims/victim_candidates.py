@@ -14,7 +14,7 @@ from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.topology.domains import Domains
-from dra_scheduling.victims.bounds import NOT_HELPFUL, RoomBound
+from dra_scheduling.victims.bounds import NOT_HELPFUL, DemandRooms, RoomBound
 from dra_scheduling.victims.group_claims import kept_by_group
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
@@ -46,6 +46,7 @@ class Candidates:
         self.is_complete = True
         """Whether no possible victim is left out."""
         self.steps = 0
+        self._rooms = [DemandRooms(occupants, demand) for demand in preemptor.demands]
         self._anywhere = [one for one in self._holders_for_any_node() if one.standing in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
@@ -63,7 +64,7 @@ class Candidates:
 
     def bounds(self, nodes: Domain) -> list[RoomBound]:
         """Return the job's bounds in the domain, with nobody released."""
-        return [RoomBound(self._occupants, demand, nodes) for demand in self._preemptor.demands]
+        return [RoomBound(rooms, nodes) for rooms in self._rooms]
 
     def units(self, nodes: Domain) -> list[Unit]:
         """Return the units that may go and could make room on these nodes, the first victim first."""
@@ -157,7 +158,7 @@ class Candidates:
 
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
         self.steps += COUNT_STEPS * len(nodes)
-        bound, tiers = RoomBound(self._occupants, self._preemptor.demands[0], nodes), self._tiers
+        bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
         if bound.is_met:
             return self._cheapest([*pods, *self._first_remote], 1)

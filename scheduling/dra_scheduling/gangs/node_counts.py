@@ -1,0 +1,111 @@
+"""How many pods a node holds by counting: what is free there, divided by what one pod needs at least.
+
+The search for victims adds to what is free. The placement of gangs tightens the result (`node_room`).
+"""
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.free_devices import NO_PROFILE
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.state.node_state import NodeState
+
+DEVICES = "devices"
+"""Stands beside the names of resources for the number of DRA devices."""
+Alternatives = Sequence[FlatRequest]
+
+
+class LeastNeed(NamedTuple):
+    """What a pod of any of the classes in `queries` takes at least. `requests` take devices for every pod anew."""
+
+    queries: Mapping[PodClass, ClaimQuery | None]
+    resources: Mapping[str, int]
+    requests: Sequence[Alternatives]
+    devices: int
+
+
+class NodeCounts(NamedTuple):
+    """What one pod needs on a node and what is free there, by resource.
+
+    Both have `DEVICES` only if counting bounds these: not for partitions, shares and devices of several nodes.
+    """
+
+    least: LeastNeed
+    need: Mapping[str, int]
+    free: Mapping[str, int]
+    usable_devices: int = 0
+    free_devices: int = 0
+
+
+def pods_within(need: Mapping[str, int], free: Mapping[str, int]) -> int:
+    """Return how often the need fits into what is free."""
+    return max(min([free[name] // each for name, each in need.items()]), 0)
+
+
+class NodeCounter:
+    """Counts for pods of some classes. `shared` are the indexes of their unallocated claims that several pods use."""
+
+    def __init__(self, cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int]) -> None:
+        self._cluster, self._classes, self._shared = cluster, classes, shared
+        self._needs: dict[frozenset[str], LeastNeed | None] = {}
+
+    def least_need(self, offered: frozenset[str]) -> LeastNeed | None:
+        """Return the need where device plugins offer these resources; None if no class is served there."""
+        if offered not in self._needs:
+            self._needs[offered] = self._least_need(offered)
+        return self._needs[offered]
+
+    def on(self, state: NodeState) -> NodeCounts | None:
+        """Return the counts of a node; None if it serves no class."""
+        least = self.least_need(state.offered)
+        if least is None:
+            return None
+        free = {name: state.free.get(name, 0) for name in least.resources}
+        return self._with_devices(least, free, state) if least.devices else NodeCounts(least, least.resources, free)
+
+    def _least_need(self, offered: frozenset[str]) -> LeastNeed | None:
+        needs = {one: one.needs.on(offered, self._cluster.classes) for one in self._classes}
+        served = {one: need for one, need in needs.items() if not isinstance(need, Refusal)}
+        if not served:
+            return None
+        amounts = [need.node.amounts for need in served.values()]
+        least = {name: min(one.get(name, 0) for one in amounts) for name in amounts[0]}
+        requests = [self._own_requests(need.query) for need in served.values()]
+        return LeastNeed(
+            queries={one: need.query for one, need in served.items()},
+            resources={name: amount for name, amount in least.items() if amount > 0},
+            requests=[one for of_class in requests for one in of_class],
+            devices=min(sum(map(fewest_devices, of_class)) for of_class in requests),
+        )
+
+    def _own_requests(self, query: ClaimQuery | None) -> list[Alternatives]:
+        requests = () if query is None else filter(None, query.asks)
+        return [one for one in requests if one[0].claim_index not in self._shared and not one[0].alternative.is_admin]
+
+    def _with_devices(self, least: LeastNeed, free: Mapping[str, int], state: NodeState) -> NodeCounts:
+        pools, usable, unused, is_countable = self._cluster.pools, 0, 0, True
+        for pool in pools.on_node(state.place):
+            mask = 0
+            for alternatives in least.requests:
+                for ask in alternatives:
+                    mask |= pool.verdict(ask.alternative.wish).usable
+            if not mask or pool.pool.problem is not None:
+                continue
+            is_plain, is_local = not pool.shareable and pool.profile is NO_PROFILE, not pools.is_shared(pool.key)
+            is_countable &= is_plain and is_local
+            usable += mask.bit_count()
+            if is_local:
+                # Free partitions that are too small may add up to one that matches.
+                unused += (pool.free_devices(self._cluster.ledger).free & (mask if is_plain else -1)).bit_count()
+        if not is_countable:
+            return NodeCounts(least, least.resources, free, usable, unused)
+        return NodeCounts(least, {**least.resources, DEVICES: least.devices}, {**free, DEVICES: unused}, usable, unused)
+
+
+def fewest_devices(alternatives: Alternatives) -> int:
+    """Return how many devices a request takes at least. For `All`, that is one."""
+    return min(ask.alternative.wanted or 1 for ask in alternatives)
