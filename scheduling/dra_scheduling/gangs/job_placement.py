@@ -123,13 +123,9 @@ def _search(
         # A refusal must not be about a level that is only preferred.
         if mode is SearchPass.COMPLETE or not (search.is_cut or has_preferences):
             break
-        if (
-            search.is_cut
-            and gang.effort.steps < gang.effort.budget.steps
-            and gang.crowded_out
-            and gang.crowded_out not in promoted
-            and len(promoted) < min(len(step.kinds) - 1, RESTARTS)
-        ):
+        has_steps = gang.effort.steps < gang.effort.budget.steps
+        may_restart = search.is_cut and has_steps and len(promoted) < min(len(step.kinds) - 1, RESTARTS)
+        if may_restart and gang.crowded_out and gang.crowded_out not in promoted:
             # Starting over with the hard members first beats moving the easy ones out of their way one by one.
             promoted.add(gang.crowded_out)
             root = root.with_first(gang.crowded_out)

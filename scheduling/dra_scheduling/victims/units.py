@@ -34,6 +34,11 @@ class Cost(NamedTuple):
     priorities: int = 0
     age: float = 0.0
 
+    @property
+    def major(self) -> tuple[int, Tier, int]:
+        """The part for which other sets are worth trying. The rest breaks ties."""
+        return self.violations, self.tier, self.pods
+
 
 class Unit(msgspec.Struct, frozen=True, eq=False):
     """Pods of one job that go together. The unit of a whole gang includes the pods of its surplus units."""

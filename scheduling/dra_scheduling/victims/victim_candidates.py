@@ -1,48 +1,34 @@
-"""Which domains are worth a search and in which order, and which units may go there."""
+"""Which domains are worth a search and in which order, and which units could make room there."""
 
 import heapq
-from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import groupby, islice
-from math import inf
 
-from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.disruption.protection import stays_until
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.gangs.shortfall import terms_of_class
-from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
-from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 from dra_scheduling.topology.domains import Domains
-from dra_scheduling.victims.bounds import NOT_HELPFUL, DemandRooms, RoomBound
-from dra_scheduling.victims.group_claims import kept_by_group
-from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.bounds import DemandRooms, RoomBound
+from dra_scheduling.victims.occupants import Occupant, Occupants, Standing
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.rights import BEING_BOUND, Rights
 from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
 
-OVERDUE_SECONDS = 30.0
-"""So long after the end of its grace period, nobody counts on a pod to go."""
-BIND_SECONDS = 2.0
 LIMIT_VICTIMS = 32
 """For each pod that a limit refuses, so many pods on other nodes are candidates."""
 COUNT_STEPS = 5
 """What it costs to count one node."""
+CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
 Domain = Collection[str]
 
 
 class Candidates:
-    """The candidates of one job under one kind of rights."""
+    """The candidates of one job among the pods that have a tier."""
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float) -> None:
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, tiers: Mapping[Standing, Tier]) -> None:
         self._occupants, self._cluster = occupants, occupants.cluster
-        self._preemptor, self._rights, self._tiers, self._now = preemptor, rights, rights.tiers, now
+        self._preemptor, self._tiers = preemptor, tiers
         self.refused: list[tuple[Domain, Refusal]] = []
         """The domains that have been ruled out."""
-        self.protections: dict[Occupant, str] = {}
-        """Why pods stay whose standing would allow an eviction."""
-        self.retry_at = now + BIND_SECONDS if BEING_BOUND in rights.verdicts.values() else inf
-        """When the first protection ends by itself."""
         self.is_complete = True
         """Whether no possible victim is left out."""
         self.steps = 0
@@ -51,12 +37,16 @@ class Candidates:
         self._on_shared_pools = self._holders_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
         self._first_remote = heapq.nsmallest(1, remote, key=lambda one: self._cheapest((one,), 1))
-        self._started: dict[object, float] = {}
 
     def domains(self) -> Iterator[tuple[Cost, Domain]]:
         """Yield the domains that counting does not rule out, each with a lower bound of its cost, the lowest first."""
         if self._preemptor.domains is None:
-            yield from self._nodes()
+            terms = terms_of_class(self._preemptor.classes[0]).values()
+            for least, node in self._nodes():
+                if any(self._stays_closed(term, node) for term in terms):
+                    self.refused.append(((node,), CLOSED))
+                else:
+                    yield least, (node,)
             return
         found = [(self._least_cost(nodes), nodes) for nodes in self._preemptor.domains]
         self.refused += [(nodes, cost) for cost, nodes in found if isinstance(cost, Refusal)]
@@ -67,55 +57,11 @@ class Candidates:
         return [RoomBound(rooms, nodes) for rooms in self._rooms]
 
     def units(self, nodes: Domain) -> list[Unit]:
-        """Return the units that may go and could make room on these nodes, the first victim first."""
-        found = []
-        for unit in self._units(nodes):
-            if why := self._protection(unit):
-                self.protect(unit, why)
-            else:
-                found.append(unit)
-        return found
+        """Return the units that could make room on these nodes, the first victim first."""
+        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
+        return units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods])
 
-    def protect(self, unit: Unit, why: str) -> None:
-        """Note why a unit stays."""
-        self.protections.update(dict.fromkeys(unit.occupants, why))
-
-    def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:
-        """Return how many other pods stay for which reason. `highest` is the tier of the dearest victim."""
-        protected = self.protections.keys() - victims
-        found = Counter(self.protections[one] for one in protected)
-        others = self._occupants.standings - Counter(one.standing for one in (*victims, *protected))
-        for standing, count in others.items():
-            verdict = self._rights.verdicts[standing]
-            if isinstance(verdict, str):
-                found[verdict] += count
-            elif verdict > highest:
-                is_same_queue = verdict.queue_rank == highest.queue_rank
-                found["ranked above the victims by " + ("priority" if is_same_queue else "their queue's share")] += (
-                    count
-                )
-            elif verdict != FREE:
-                found["not needed: no smaller or younger set of victims was found"] += count
-        return found
-
-    def staying(self, nodes: Domain) -> list[str]:
-        """Return in words which pods stay in the domain, and which claims they keep from being freed."""
-        verdicts, by_uid = self._rights.verdicts, self._occupants.by_uid
-        pods = {
-            one: self.protections.get(one, verdicts[one.standing]) for node in nodes for one in self._occupants.on[node]
-        }
-        counts = Counter(why for why in pods.values() if isinstance(why, str))
-        claims = [claim for one, verdict in pods.items() if not isinstance(verdict, str) for claim in one.claims]
-        shared = {
-            f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
-            for claim in claims
-            for user in claim.status.reserved_for
-            if (other := by_uid.get(user.uid)) and (other in self.protections or other.standing not in self._tiers)
-        }
-        shared.update(kept_by_group(claim) for claim in claims if claim.reserving_group)
-        return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
-
-    def _nodes(self) -> Iterator[tuple[Cost, Domain]]:
+    def _nodes(self) -> Iterator[tuple[Cost, str]]:
         """Yield single nodes. A node is counted only once its first victim could be the best of all."""
         key = frozenset(self._tiers.items())
         rough: dict[str, tuple[Cost, str]] = self._occupants.table(key)
@@ -131,14 +77,11 @@ class Candidates:
             else:
                 self.refused.append(((node,), known))
         heapq.heapify(heap)
-        terms = terms_of_class(self._preemptor.classes[0]).values()
+        self.steps += 0 if is_local else len(heap)
         while heap:
             cost, node = heapq.heappop(heap)
             if node in counted:
-                if any(self._stays_closed(term, node) for term in terms):
-                    self.refused.append(((node,), NOT_HELPFUL))
-                else:
-                    yield cost, (node,)
+                yield cost, node
                 continue
             found = counted[node] = self._least_cost((node,))
             if isinstance(found, Cost):
@@ -151,7 +94,7 @@ class Candidates:
         if term.open_among(self._cluster.topology.nodes.bits[node]):
             return False
         self.steps += COUNT_STEPS
-        return not any(term.selects(one.pod) for unit in self._units((node,)) for one in unit.occupants)
+        return not any(term.selects(one.pod) for unit in self.units((node,)) for one in unit.occupants)
 
     def _first_victim(self, node: str) -> Cost:
         return self._cheapest(self._local((node,)), 1)
@@ -180,10 +123,6 @@ class Candidates:
         jobs = max(count - sum(map(self._occupants.has_other_members, pods)), 0)
         priorities = sum(sorted([one.standing.priority for one in pods])[:count])
         return Cost(0, tier, count, jobs, priorities, -sorted([one.started for one in pods])[-count])
-
-    def _units(self, nodes: Domain) -> list[Unit]:
-        pods = dict.fromkeys((*self._local(nodes), *self._remote(nodes)))
-        return units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods])
 
     def _local(self, nodes: Domain) -> list[Occupant]:
         return [one for node in nodes for one in self._occupants.on[node] if one.standing in self._tiers]
@@ -222,43 +161,3 @@ class Candidates:
         self.is_complete = len(pods) <= most
         yield from pods[:most]
         yield from islice((one for one in pods if one.size and not one.is_leaving), most)
-
-    def _protection(self, unit: Unit) -> str:
-        if unit.tier == FREE:
-            pod = unit.occupants[0].pod
-            end = seconds_of(pod.metadata.deletion_timestamp) or inf
-            return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
-        verdicts = (self._rights.verdicts[one.standing] for one in unit.occupants)
-        of_member = next((why for why in verdicts if isinstance(why, str)), "")
-        if unit.job.key == self._preemptor.job.key:
-            return "of the same job"
-        if self._rights.reason == CONSOLIDATE:
-            end = max(stays_until(one.pod) for one in unit.occupants)
-            if self._now < end:
-                self.retry_at = min(self.retry_at, end)
-                return f"annotated with {DO_NOT_DISRUPT}"
-        return of_member or self._min_runtime(unit) or self._rights.protection(unit) or self._refusal(unit)
-
-    def _refusal(self, unit: Unit) -> str:
-        refused = self._cluster.refused_evictions
-        for one in unit.occupants if refused.state else ():
-            last = refused.of(one.pod.metadata.uid)
-            if self._now < last.until:
-                self.retry_at = min(self.retry_at, last.until)
-                return f"not evictable ({EVICTION_REFUSED} {one.pod.key}: {last.answer})"
-        return ""
-
-    def _min_runtime(self, unit: Unit) -> str:
-        job, queues = unit.job, self._cluster.queues
-        if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._preemptor.is_system:
-            return ""
-        seconds = queues.min_runtime(self._preemptor.job.queue, job.queue)
-        if not seconds:
-            return ""
-        if job.key not in self._started:
-            self._started[job.key] = self._cluster.jobs.started_at(job) or unit.occupants[0].started
-        end = self._started[job.key] + seconds
-        if end <= self._now:
-            return ""
-        self.retry_at = min(self.retry_at, end)
-        return f"within the min-runtime of {seconds:g}s"

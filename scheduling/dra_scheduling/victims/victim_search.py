@@ -13,6 +13,7 @@ from dra_scheduling.victims.budgets import Budgets
 from dra_scheduling.victims.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.rights import Consolidate, Rights
 from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.victims.trials import Trials
@@ -63,7 +64,8 @@ class VictimSearch:
         now: float,
     ) -> None:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
-        self._candidates = Candidates(occupants, preemptor, rights, now)
+        self._candidates = Candidates(occupants, preemptor, rights.tiers)
+        self._protections = Protections(occupants, preemptor, rights, now)
         self._on = occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
@@ -100,12 +102,12 @@ class VictimSearch:
         if not found:
             return self._failure(searched)
         best = min(found, key=lambda one: one.cost)
-        return msgspec.structs.replace(best, spared=self._candidates.spared(best.pods, best.cost.tier))
+        return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
 
     def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
         bounds = self._candidates.bounds(nodes)
         search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds)
-        units = self._by_budgets(self._candidates.units(bounds[0].nodes))
+        units = self._by_budgets(self._protections.unprotected(self._candidates.units(bounds[0].nodes)))
         self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
         if bound := search.unmet_bound(units):
             return bound.shortage()
@@ -113,7 +115,7 @@ class VictimSearch:
             return NO_VICTIMS
         found = self._irreducible(search, units, nodes)
         if isinstance(found, Victims):
-            is_settled = found.cost[:3] <= least[:3]
+            is_settled = found.cost.major <= least.major
         else:
             is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
         if is_settled or (len(nodes) > 1 and len(units) > FEW_UNITS):
@@ -126,14 +128,12 @@ class VictimSearch:
             violating = self._budgets.violations(occupants_of(units))
             return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
         forbidden = {unit: why for unit in units for why in self._budgets.violations(unit.occupants).values()}
-        for unit, why in forbidden.items():
-            self._candidates.protect(unit, why)
-        return [unit for unit in units if unit not in forbidden]
+        return self._protections.without(units, forbidden)
 
     def _irreducible(self, search: DomainSearch, units: list[Unit], nodes: Domain) -> Victims | Refusal:
         """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
         left = units
-        while left is units or not self._trials.is_spent:
+        while True:
             with self._trials.undone():
                 solution = search.grow(left)
                 if solution is None:
@@ -143,23 +143,24 @@ class VictimSearch:
             if isinstance(found, Victims):
                 return found
             self._is_proof = False
-            for unit, why in found.items():
-                self._candidates.protect(unit, why)
-            left = [unit for unit in left if unit not in found]
-            if len(left) > FEW_UNITS and not self._is_moving:
-                # Drop at once what an exhausted queue or budget would refuse in the next rounds.
-                refused = self._offenders(
-                    [*dict.fromkeys((*(one for one in solution.units if one not in found), *left))]
-                )
-                causes = set(found.values())
-                left = [unit for unit in left if refused.get(unit) not in causes]
-            self._trials.steps += UNIT_STEPS * len(left)
-        return NOT_TOGETHER
+            left = self._without_offenders(left, solution, found)
+            if self._trials.is_spent:
+                return NOT_TOGETHER
+
+    def _without_offenders(self, units: list[Unit], solution: Solution, offenders: Mapping[Unit, str]) -> list[Unit]:
+        left = self._protections.without(units, offenders)
+        if len(left) > FEW_UNITS and not self._is_moving:
+            # Drop at once what an exhausted queue or budget would refuse in the next rounds.
+            chosen = [unit for unit in solution.units if unit not in offenders]
+            refused, causes = self._offenders(list(dict.fromkeys(chosen + left))), set(offenders.values())
+            left = [unit for unit in left if refused.get(unit) not in causes]
+        self._trials.steps += UNIT_STEPS * len(left)
+        return left
 
     def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
         def cost(some: Sequence[Unit]) -> Cost | None:
             found = cost_of(some, len(self._budgets.violations(occupants_of(some))))
-            return found if (known is None or found[:3] < known[:3]) and not self._offenders(some) else None
+            return found if (known is None or found.major < known.major) and not self._offenders(some) else None
 
         most = FEW_UNITS if known is None or known.violations else known.pods - 1
         for some in search.subsets(units, cost, most):
@@ -212,7 +213,7 @@ class VictimSearch:
         if helpful:
             # Domains that counting could not rule out were the closest.
             nodes, _ = min(helpful, key=lambda one: (-inf if one[1].found is None else -one[1].found, min(one[0])))
-            if staying := self._candidates.staying(nodes):
+            if staying := self._protections.staying(nodes):
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
                 message += f"; pods that stay on {place}: {in_short(staying, SHOWN)}"
-        return NoVictims(message=message, retry_at=self._candidates.retry_at, searched=searched)
+        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched)

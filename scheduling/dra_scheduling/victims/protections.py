@@ -1,0 +1,111 @@
+"""Why pods stay although their queue and priority would allow an eviction, and how that is told."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from math import inf
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.disruption.protection import stays_until
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
+from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.victims.group_claims import kept_by_group
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import BEING_BOUND, Rights
+from dra_scheduling.victims.units import FREE, Tier, Unit
+
+OVERDUE_SECONDS = 30.0
+"""So long after the end of its grace period, nobody counts on a pod to go."""
+BIND_SECONDS = 2.0
+
+
+class Protections:
+    """The protections that one search has met. `retry_at` is when the first one ends by itself."""
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float) -> None:
+        self._occupants, self._cluster = occupants, occupants.cluster
+        self._preemptor, self._rights, self._now = preemptor, rights, now
+        self._reasons: dict[Occupant, str] = {}
+        self._started: dict[JobKey, float] = {}
+        self.retry_at = now + BIND_SECONDS if BEING_BOUND in rights.verdicts.values() else inf
+
+    def unprotected(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the units that may go, each taken alone."""
+        return self.without(units, {unit: why for unit in units if (why := self._protection(unit))})
+
+    def without(self, units: Sequence[Unit], protected: Mapping[Unit, str]) -> list[Unit]:
+        """Note why the `protected` units stay, and return the others."""
+        self._reasons |= {one: why for unit, why in protected.items() for one in unit.occupants}
+        return [unit for unit in units if unit not in protected]
+
+    def spared(self, victims: Sequence[Occupant], highest: Tier) -> Counter[str]:
+        """Return how many other pods stay for which reason. `highest` is the tier of the dearest victim."""
+        protected = self._reasons.keys() - victims
+        found = Counter(self._reasons[one] for one in protected)
+        others = self._occupants.standings - Counter(one.standing for one in (*victims, *protected))
+        for standing, count in others.items():
+            verdict = self._rights.verdicts[standing]
+            if isinstance(verdict, str):
+                found[verdict] += count
+            elif verdict > highest:
+                measure = "priority" if verdict.queue_rank == highest.queue_rank else "their queue's share"
+                found[f"ranked above the victims by {measure}"] += count
+            elif verdict != FREE:
+                found["not needed: no smaller or younger set of victims was found"] += count
+        return found
+
+    def staying(self, nodes: Iterable[str]) -> list[str]:
+        """Return in words which pods stay in the domain, and which claims they keep from being freed."""
+        verdicts, by_uid = self._rights.verdicts, self._occupants.by_uid
+        pods = {
+            one: self._reasons.get(one, verdicts[one.standing]) for node in nodes for one in self._occupants.on[node]
+        }
+        counts = Counter(why for why in pods.values() if isinstance(why, str))
+        claims = [claim for one, verdict in pods.items() if not isinstance(verdict, str) for claim in one.claims]
+        shared = {
+            f"pod {other.pod.key} keeps ResourceClaim {claim.key}"
+            for claim in claims
+            for user in claim.status.reserved_for
+            if (other := by_uid.get(user.uid)) and (other in self._reasons or other.standing not in self._rights.tiers)
+        }
+        shared.update(kept_by_group(claim) for claim in claims if claim.reserving_group)
+        return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
+
+    def _protection(self, unit: Unit) -> str:
+        if unit.tier == FREE:
+            pod = unit.occupants[0].pod
+            end = seconds_of(pod.metadata.deletion_timestamp) or inf
+            return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
+        verdicts = (self._rights.verdicts[one.standing] for one in unit.occupants)
+        of_member = next((why for why in verdicts if isinstance(why, str)), "")
+        if unit.job.key == self._preemptor.job.key:
+            return "of the same job"
+        if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
+            return f"annotated with {DO_NOT_DISRUPT}"
+        return of_member or self._min_runtime(unit) or self._rights.protection(unit) or self._refusal(unit)
+
+    def _refusal(self, unit: Unit) -> str:
+        refused = self._cluster.refused_evictions
+        for one in unit.occupants if refused.state else ():
+            last = refused.of(one.pod.metadata.uid)
+            if self._lasts(last.until):
+                return f"not evictable ({EVICTION_REFUSED} {one.pod.key}: {last.answer})"
+        return ""
+
+    def _min_runtime(self, unit: Unit) -> str:
+        job, queues = unit.job, self._cluster.queues
+        if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._preemptor.is_system:
+            return ""
+        seconds = queues.min_runtime(self._preemptor.job.queue, job.queue)
+        if not seconds:
+            return ""
+        if job.key not in self._started:
+            self._started[job.key] = self._cluster.jobs.started_at(job) or unit.occupants[0].started
+        return f"within the min-runtime of {seconds:g}s" if self._lasts(self._started[job.key] + seconds) else ""
+
+    def _lasts(self, end: float) -> bool:
+        """Whether a protection with this end still holds. If so, the job is tried again then."""
+        if self._now < end:
+            self.retry_at = min(self.retry_at, end)
+        return self._now < end
