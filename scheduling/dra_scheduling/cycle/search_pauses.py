@@ -26,9 +26,15 @@ class PausedSearch(Value, frozen=True, kw_only=True):
     until: float
     searched: dict[str, int] = field(default_factory=dict)
     searcher: str = ""
-    retry_at: float | None = None
+    restart_at: float | None = None
+    """When domains that were searched may have victims: a protection ends, or the cluster has changed."""
     is_enforced: bool = True
     """False for a short pause, which only counts towards the pauses of other jobs."""
+
+    @property
+    def retry_at(self) -> float:
+        """When the job has another turn even if nothing happens."""
+        return self.until if self.searched else self.restart_at or inf
 
 
 class SearchPauses:
@@ -53,12 +59,13 @@ class SearchPauses:
         own = self._by_job.get(preemptor.uid)
         if own is not None and own.is_enforced and now < own.until:
             # Whatever has woken it is looked at after the pause.
+            self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
             return SearchResult(message=own.message, retry_at=own.until)
         shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
-        if shared is None or shared.until <= now or self._by_job.get(shared.searcher) is not shared:
+        if shared is None or shared.until <= now or shared.searcher not in self._by_job:
             return None
         self._by_job[preemptor.uid] = shared
-        return SearchResult(message=shared.message, retry_at=shared.retry_at or inf)
+        return SearchResult(message=shared.message, retry_at=shared.retry_at)
 
     def next_turn(self, preemptor: Preemptor, now: float) -> SearchTurn:
         """Return where the job's search goes on, and with how many others it shares the steps."""
@@ -69,17 +76,18 @@ class SearchPauses:
     def pause(self, preemptor: Preemptor, turn: SearchTurn, result: SearchResult, now: float) -> SearchResult:
         """Start the pause after a search in vain. Return the result, with the time of the next turn."""
         seconds = turn.jobs * result.steps / STEPS_PER_SECOND
-        retry_at = now + seconds if result.searched else result.retry_at
+        earlier = self._by_job[preemptor.uid].restart_at if turn.searched else None
+        restart_at = min(result.retry_at, earlier or inf)
         paused = self._by_job[preemptor.uid] = PausedSearch(
             message=result.message,
             until=now + seconds,
             searched=result.searched,
             searcher=preemptor.uid,
-            retry_at=retry_at if retry_at < inf else None,
+            restart_at=restart_at if restart_at < inf else None,
             is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
         )
         if paused.is_enforced:
             for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
                 del self._by_signature[signature]
             self._by_signature[preemptor.signature] = paused
-        return replace(result, retry_at=retry_at)
+        return replace(result, retry_at=paused.retry_at)

@@ -7,6 +7,7 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle import search_pauses
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
 
 BUDGET = 4_000
@@ -63,6 +64,15 @@ def test_different_jobs_share_the_steps_and_a_new_one_does_not_wait_for_them() -
     world.put(objects_of({"pods": {"new": {"priority": 1, "ports": [81]}}})[-1])
     world.run()
     assert len(world.victims) == 1
+
+
+def test_a_change_on_a_node_that_an_unfinished_search_has_passed_is_not_lost() -> None:
+    world = CountingWorld({"h": {"priority": 9, "ports": [80, 81]}})
+    world.run()
+    world.remove(Pod, "x-n00")
+    for _ in range(20):
+        world.run(1)
+    assert world.victims == ["l-n00"]
 
 
 def test_proofs_by_counting_use_up_the_steps_of_a_call() -> None:
