@@ -10,6 +10,7 @@ from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
 from dra_scheduling.charges.queue_sums import ChargeEntry, QueueSums, Stage, TouchedQueues
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 
 
@@ -32,13 +33,13 @@ class ChargeBook:
         self.releases = 0
         """How often a queue's charge has fallen, or has become preemptible."""
         self._journal = journal
-        self._by_pool: dict[PoolKey, set[ObjectKey]] = {}
+        self._by_input: dict[PoolKey | JobKey, set[ObjectKey]] = {}
         self._estimated_pods: set[ObjectKey] = set()
         self._estimated_claims: set[ObjectKey] = set()
 
-    def touch_pool(self, pool: PoolKey) -> None:
-        """Note that the slices of a pool have changed."""
-        self.touched_claims.update(self._by_pool.get(pool, ()))
+    def touch_input(self, key: PoolKey | JobKey) -> None:
+        """Note that a group or the slices of a pool have changed."""
+        self.touched_claims.update(self._by_input.get(key, ()))
 
     def touch_estimates(self) -> None:
         """Note that published devices have changed, from which some demands are estimated."""
@@ -80,10 +81,10 @@ class ChargeBook:
         if not self._journal.is_open:
             exchange(self.last, key, now.last if now else None)
         before = exchange(self.claims, key, now)
-        for pool in before.pools if before else ():
-            move_member(self._by_pool, key, pool, None)
-        for pool in now.pools if now else ():
-            move_member(self._by_pool, key, None, pool)
+        for one in before.inputs if before else ():
+            move_member(self._by_input, key, one, None)
+        for one in now.inputs if now else ():
+            move_member(self._by_input, key, None, one)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
 
     def _replace(

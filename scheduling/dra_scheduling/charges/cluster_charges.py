@@ -11,6 +11,7 @@ from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.entries import ChargeSources, EntryReader, LastCharge
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Stage
 from dra_scheduling.devices.indexed_slice import Reach
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.pods import Node, Pod
@@ -30,6 +31,7 @@ class ClusterCharges:
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         sources.jobs.watchers.append(self._touch_pods)
+        sources.jobs.group_watchers.append(self._touch_group)
         sources.placements.pod_watchers.append(self.touch_pod)
 
     @property
@@ -126,7 +128,7 @@ class ClusterCharges:
             return ClusterEvent.NOTHING
         self._is_demand_stale |= kind is ResourceClaimTemplate
         if isinstance(value, ResourceSlice):
-            book.touch_pool(PoolKey(value.spec.driver, value.spec.pool.name))
+            book.touch_input(PoolKey(value.spec.driver, value.spec.pool.name))
         # Not `book()`: the tree and the capacity wait for a reader, or a burst of their objects would be quadratic.
         before = book.releases
         book.refresh()
@@ -172,6 +174,10 @@ class ClusterCharges:
     def _touch_pods(self, pods: Iterable[Pod]) -> None:
         for pod in pods:
             self.touch_pod(pod.key)
+
+    def _touch_group(self, key: JobKey) -> None:
+        if self._book is not None:
+            self._book.touch_input(key)
 
     def _touch_claim(self, key: ObjectKey) -> None:
         if self._book is not None:

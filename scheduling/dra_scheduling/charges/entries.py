@@ -6,24 +6,28 @@ from typing import NamedTuple
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.charges.capacity import has_capacity
 from dra_scheduling.charges.demand import ChargeRange, Estimator
-from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure
+from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
 from dra_scheduling.devices import PoolIndex
+from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job import KUBERNETES_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
-from dra_scheduling.state.claim_book import ClaimBook, special_key
+from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.pod_commitment import Commitment
+
+NOBODY = ChargeEntry(Payer("", Stage.PENDING), ChargeRange())
+"""For a claim that may be charged once its group is known."""
 
 
 class ChargeSources(NamedTuple):
@@ -65,10 +69,10 @@ class LastCharge(Value, frozen=True):
 
 
 class ClaimEntry(NamedTuple):
-    """A claim's entry, the pools whose slices it depends on, and what is to be remembered of it."""
+    """A claim's entry, the pools and the group that it depends on, and what is to be remembered of it."""
 
     own: ChargeEntry
-    pools: frozenset[PoolKey] = frozenset()
+    inputs: frozenset[PoolKey | JobKey] = frozenset()
     last: LastCharge | None = None
 
 
@@ -96,26 +100,29 @@ class EntryReader(NamedTuple):
             commitment.charge.from_dra if special is None else [one.resource_name for one in special.container_mappings]
         )
         if from_dra:
-            claims[special_key(pod.metadata.uid)] = ClaimUser(payer, pod=key)
+            claims[_special_key(pod)] = ClaimUser(payer, pod=key)
         own = self.measure.of_requests(one for one in commitment.charge.amounts.items() if one[0] not in from_dra)
         return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), claims)
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
         """Return the entry of a claim, None if no queue has to do with it."""
-        claim = self.sources.claims.behind(key)
+        claim = self.sources.claims.get(key)
         uid = claim.metadata.uid if claim is not None and claim.status.allocation is not None else None
         last = last if last is not None and last.uid == uid else None
         held = self._results(key, claim, users)
         payer = None if held is None else self._holder(claim, users, last)
+        inputs: set[PoolKey | JobKey] = {*_groups_of(claim)}
         if held is None or payer is None:
-            return self._pending(key, claim, users, held)
-        pools = self.sources.pools
+            inputs.update(one.device_id.pool_key for one in (held.results if held and users else ()))
+            own = self._pending(key, claim, users, held)
+            return ClaimEntry(own or NOBODY, frozenset(inputs)) if own or inputs else None
         devices = [one.device_id for one in held.results] if self.measure.has_fractions else []
-        is_known = bool(users) and all(map(pools.device, devices))
+        # Only its pod says which extended resources a special claim stands for.
+        is_known = (users or not (claim and special_owner(claim))) and all(map(self._is_published, devices))
         amounts = self._amounts(held) if is_known or last is None else last.amounts
         return ClaimEntry(
             ChargeEntry(payer, ChargeRange.exactly(amounts)),
-            frozenset(one.pool_key for one in devices),
+            frozenset(inputs.union(one.pool_key for one in devices)),
             None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
         )
 
@@ -133,6 +140,13 @@ class EntryReader(NamedTuple):
         if pod.metadata.is_deleting or self.sources.placements.is_victim(pod.metadata.uid):
             return Stage.LEAVING
         return Stage.PROMISED if commitment.is_nominated else Stage.PLACED
+
+    def _is_published(self, name: DeviceID) -> bool:
+        """Whether the slices have all that the device's charge depends on. Its counters are in a slice of their own."""
+        device, counters = self.sources.pools.device(name), self.sources.pools.counters(name.pool_key)
+        return device is not None and all(
+            key in counters for resource in self.measure.resources for key, _ in drawn_from_cards(resource, device)
+        )
 
     def _amounts(self, held: ClaimResults) -> Amounts:
         return self.measure.of_results(held, self.sources.pools.device, self.sources.pools.counters)
@@ -171,12 +185,19 @@ class EntryReader(NamedTuple):
         """Return who is charged for an allocated claim: its label's queue, else its first consumer's."""
         payers = [user.payer for user in users if user.payer.stage is not Stage.PENDING]
         if not payers:
-            queue = labelled_queue(claim) or (last.queue if last else "")
-            is_of_group = claim is not None and any(one.resource != "pods" for one in claim.status.reserved_for)
-            return Payer(queue, Stage.PLACED if is_of_group else Stage.LEAVING) if queue else None
+            groups, before = _groups_of(claim), last.queue if last else ""
+            queue = labelled_queue(claim) or (self._group_queue(groups[0], users) if groups else "") or before
+            return Payer(queue, Stage.PLACED if groups else Stage.LEAVING) if queue else None
         queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
         staying = [one for one in payers if one.stage is not Stage.LEAVING]
         return Payer(queue, min(one.stage for one in payers), all(one.is_preemptible for one in staying))
+
+    def _group_queue(self, group: JobKey, pending: Collection[ClaimUser]) -> str:
+        """Return the queue of a group without placed pods: that of its pending pods, or else the one that it names."""
+        job = self.sources.jobs.get(group)
+        # The default is also what a group of another scheduler has.
+        named = "" if job is None or job.queue == DEFAULT_QUEUE else job.queue
+        return min((user.payer.queue for user in pending), default=named)
 
     def _first_queue(self, claim: ResourceClaim | None, queues: set[str]) -> str:
         if claim is not None and len(queues) > 1:
@@ -188,15 +209,14 @@ class EntryReader(NamedTuple):
 
     def _pending(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser], held: ClaimResults | None
-    ) -> ClaimEntry | None:
+    ) -> ChargeEntry | None:
         queues = [user.payer.queue for user in users if user.payer.stage is Stage.PENDING]
         if not queues:
             return None
         payer = Payer(labelled_queue(claim) or min(queues), Stage.PENDING)
         if held is None:
-            return ClaimEntry(ChargeEntry(payer, self.estimator.of_claim(self._requests(key, claim, users))))
-        pools = frozenset(one.device_id.pool_key for one in held.results)
-        return ClaimEntry(ChargeEntry(payer, ChargeRange.exactly(self._amounts(held))), pools)
+            return ChargeEntry(payer, self.estimator.of_claim(self._requests(key, claim, users)))
+        return ChargeEntry(payer, ChargeRange.exactly(self._amounts(held)))
 
 
 def labelled_queue(claim: ResourceClaim | None) -> str:
@@ -204,6 +224,19 @@ def labelled_queue(claim: ResourceClaim | None) -> str:
     if claim is None or ((owner := claim.metadata.controller) is not None and owner.kind in {"Pod", "PodGroup"}):
         return ""
     return claim.metadata.labels.get(QUEUE_LABEL, "")
+
+
+def _groups_of(claim: ResourceClaim | None) -> list[JobKey]:
+    if claim is None:
+        return []
+    names = (one.name for one in claim.status.reserved_for if one.resource != "pods")
+    return [JobKey(claim.metadata.namespace, name, KUBERNETES_GROUP) for name in names]
+
+
+def _special_key(pod: Pod) -> ObjectKey:
+    """Return the special claim by the pod's status, or a stand-in until it is bound. Users can edit its annotation."""
+    status = pod.status.extended_resource_claim_status if pod.spec.node_name else None
+    return ObjectKey(pod.metadata.namespace, status.resource_claim_name if status else f"{pod.metadata.uid}/")
 
 
 def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocation | None:

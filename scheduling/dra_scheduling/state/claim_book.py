@@ -17,7 +17,6 @@ from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 
-SPECIAL_NAMESPACE = "<special>"
 NOTHING_HELD = Held("")
 NO_POD = ""
 """Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
@@ -80,23 +79,15 @@ class ClaimBook:
         self._pools = pools
         self._changes = changes
         self.on_change: Callable[[ObjectKey], None] | None = None
-        """Is called with every claim that changes, or whose intents do; for a special claim with its `special_key`."""
+        """Is called with every claim that changes, or whose intents do."""
 
     def get(self, key: ObjectKey) -> ResourceClaim | None:
         """Return the claim as the API server has it."""
         return self._claims.get(key)
 
-    def behind(self, key: ObjectKey) -> ResourceClaim | None:
-        """Return an ordinary claim by name, or a pod's special claim by its `special_key`: an allocated one first."""
-        if key.namespace == SPECIAL_NAMESPACE:
-            claims = (self._claims[one] for one in self._special.get(key.name, ()))
-            return min(claims, key=lambda one: (one.status.allocation is None, one.key), default=None)
-        claim = self._claims.get(key)
-        return None if claim is None or special_owner(claim) else claim
-
     def held_allocation(self, key: ObjectKey) -> AllocationResult | None:
-        """Return the allocation that the ledger holds for the claim `behind` the key: written, intended or promised."""
-        claim, intents = self.behind(key), self._intents.get(key)
+        """Return the allocation that the ledger holds for the claim: written, intended or promised."""
+        claim, intents = self._claims.get(key), self._intents.get(key)
         if claim is not None and claim.status.allocation is not None:
             return claim.status.allocation
         return self.intended_allocation(key) or intents[min(intents)].allocation if intents else None
@@ -133,7 +124,7 @@ class ClaimBook:
         if claim.reserving_group:
             self.of_groups[claim.key] = claim
         owner = special_owner(claim)
-        self._touch(special_key(owner) if owner else claim.key)
+        self._touch(claim.key)
         if owner:
             self._special.setdefault(owner, set()).add(claim.key)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
@@ -275,7 +266,7 @@ class ClaimBook:
         if self.of_groups:
             self.of_groups.pop(claim.key, None)
         owner = special_owner(claim)
-        self._touch(special_key(owner) if owner else claim.key)
+        self._touch(claim.key)
         if owner in self._special:
             self._special[owner].discard(claim.key)
             if not self._special[owner]:
@@ -298,11 +289,6 @@ class ClaimBook:
                 self._changes.shared_takes += 1
         for node in sorted(nodes):
             self._changes.changed(node)
-
-
-def special_key(pod_uid: str) -> ObjectKey:
-    """Return a key that the pod's special claim has before it has a name."""
-    return ObjectKey(SPECIAL_NAMESPACE, pod_uid)
 
 
 def claim_source(claim: ResourceClaim) -> Source:
