@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
@@ -53,7 +54,8 @@ def queue_report(
         return QueueReport()
     labels, waiting = labels or _labels(cluster, None, ()), _waiting(cluster, namespace)
     table = cluster.shares.current()
-    shown = [figures_of(table, name, cluster.classes.classes) for name in labels]
+    unlisted = unlisted_classes(cluster.charges.device_views(), cluster.classes)
+    shown = [figures_of(table, name, cluster.classes.classes, unlisted) for name in labels]
     records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
     return QueueReport(records, _blocks(cluster.queues, shown, labels, waiting))
 

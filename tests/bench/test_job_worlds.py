@@ -7,6 +7,7 @@ from dra_bench import job_decisions, queue_shares
 # Nodes, and then the pods that are placed and the victims.
 OUTCOMES = {
     "gangs-in-racks": (10, 8, 0),
+    **dict.fromkeys(("elastic-gang", "no-queues", "ten-queues", "many-queues"), (2, 16, 0)),
     "reclaim-one": (2, 1, 1),
     "impossible-gang": (11, 0, 0),
     "jobs-alone": (3, 20, 20),

@@ -4,7 +4,7 @@ A node has its device plugin's `allocatable` where that is above 0, and otherwis
 reaches. A device, or a partitioned card, counts once however many nodes reach it.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
@@ -18,11 +18,12 @@ from dra_scheduling.devices.selections import DeviceCriteria, selection, wish
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import Node
+from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
 from dra_scheduling.state.node_state import NodeState
 from kube_cel import CompileError
 
-_View = tuple[DeviceResource, PoolOnNode]
+ResourceView = tuple[DeviceResource, PoolOnNode]
 
 
 class _Card(NamedTuple):
@@ -36,7 +37,7 @@ class _Card(NamedTuple):
 
 class _NodeCapacity(NamedTuple):
     own: Amounts = NO_AMOUNTS
-    views: tuple[_View, ...] = ()
+    views: tuple[ResourceView, ...] = ()
 
 
 def has_capacity(node: Node) -> bool:
@@ -53,12 +54,12 @@ class Capacity:
         self.pools = pools
         self.total: dict[str, int] = {}
         self._measure, self._nodes = measure, nodes
-        self._wishes = {resource: tuple(_wishes_of(resource, classes)) for resource in measure.resources}
+        self._wishes = {resource: tuple(wishes_of(resource, classes)) for resource in measure.resources}
         self._touched = set(nodes)
         self._by_node: dict[str, _NodeCapacity] = {}
         # Counted in two steps, so that a pool which thousands of nodes reach is walked once.
-        self._viewers: dict[_View, int] = {}
-        self._cards_in: dict[_View, frozenset[_Card]] = {}
+        self._viewers: dict[ResourceView, int] = {}
+        self._cards_in: dict[ResourceView, frozenset[_Card]] = {}
         self._cards: dict[_Card, int] = {}
         self._is_all_touched = False
 
@@ -82,9 +83,13 @@ class Capacity:
                 self._count(before or _NodeCapacity(), -1)
         return is_changed
 
+    def all_views(self) -> list[ResourceView]:
+        """Return the `views` of all resources."""
+        return [view for view, cards in self._cards_in.items() if cards]
+
     def views(self, resource: DeviceResource) -> Iterator[PoolOnNode]:
         """Yield the pools with devices of the resource, once for all nodes that reach the same of them."""
-        return (view for (own, view), cards in self._cards_in.items() if cards and own is resource)
+        return (view for own, view in self.all_views() if own is resource)
 
     def _read(self, name: str) -> _NodeCapacity | None:
         state = self._nodes.get(name)
@@ -112,15 +117,20 @@ class Capacity:
                 add_count(self.total, card.resource, step * ONE_DEVICE)
 
     def _cards_of(self, resource: DeviceResource, view: PoolOnNode) -> Iterator[_Card]:
-        for criteria in self._wishes[resource]:
-            for device in map(view.device, members(view.verdict(criteria).usable)):
-                drawn = drawn_from_cards(resource, device)
-                yield from (_Card(resource.name, view.key, counter_set=key[0]) for key, _ in drawn)
-                if not drawn:
-                    yield _Card(resource.name, view.key, device.name)
+        for device in devices_for(self._wishes[resource], view):
+            drawn = drawn_from_cards(resource, device)
+            yield from (_Card(resource.name, view.key, counter_set=key[0]) for key, _ in drawn)
+            if not drawn:
+                yield _Card(resource.name, view.key, device.name)
 
 
-def _wishes_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
+def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[Device]:
+    """Yield the usable devices of each wish."""
+    return (view.device(number) for criteria in wishes for number in members(view.verdict(criteria).usable))
+
+
+def wishes_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
+    """Yield what the resource's classes select."""
     serving = {one.metadata.name: one for one in map(classes.serving, extended_names_of(resource)) if one is not None}
     for device_class in serving.values():
         # An invalid class has no devices; the pods that use it are told why.

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Iterator
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.charges.capacity import Capacity, has_capacity
+from dra_scheduling.charges.capacity import Capacity, ResourceView, has_capacity
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
@@ -50,6 +50,10 @@ class ClusterCharges:
         foreign = self.charged(OTHER_SCHEDULERS)
         whole = self._capacity.total if self._capacity else NO_AMOUNTS
         return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
+
+    def device_views(self) -> list[ResourceView]:
+        """Return the pools that the capacity comes from, each with its device resource."""
+        return self._capacity.all_views() if self.book() and self._capacity else []
 
     def charged(self, queue: str) -> Amounts:
         """Return what the queue holds or is promised. What its own leaving pods hand over counts once."""

@@ -1,6 +1,6 @@
 """The figures of queues at one moment, for their status, for metrics and for the command line."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 import msgspec
 from msgspec.structs import replace
@@ -12,7 +12,7 @@ from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, MEMORY, 
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_terms import QueueProblem
 from dra_scheduling.queues.queue_tree import PARENT_PATH, QueueTree
-from dra_scheduling.queues.queue_warnings import queue_warnings
+from dra_scheduling.queues.queue_warnings import queue_warnings, unlisted_warnings
 from kube_cel.quantity import Family, Quantity
 
 VALID, ORPHAN, OVER_QUOTA = "Valid", "Orphan", "OverQuota"
@@ -37,8 +37,10 @@ class QueueFigures(msgspec.Struct, frozen=True, kw_only=True):
     warnings: tuple[QueueProblem, ...]
 
 
-def figures_of(table: ShareTable, queue: str, classes: Collection[str] = ()) -> QueueFigures:
-    """Return the figures of a queue. `classes` are the names of the DeviceClasses, empty if unknown."""
+def figures_of(
+    table: ShareTable, queue: str, classes: Collection[str], unlisted: Mapping[str, Collection[str]]
+) -> QueueFigures:
+    """Return the figures of a queue. `classes` are all DeviceClasses, `unlisted` those that are free, by resource."""
     tree, charges = table.tree, table.charges
     terms, allocated, requested = tree.terms(queue), charges.charged(queue), charges.requested(queue)
     resources = [
@@ -60,7 +62,7 @@ def figures_of(table: ShareTable, queue: str, classes: Collection[str] = ()) -> 
         non_preemptible=shown(charges.non_preemptible(queue)),
         requested=shown(requested),
         errors=tree.errors(queue) or _inherited_errors(tree, queue),
-        warnings=queue_warnings(tree, queue, classes),
+        warnings=(*queue_warnings(tree, queue, classes), *unlisted_warnings(terms, unlisted)),
     )
 
 

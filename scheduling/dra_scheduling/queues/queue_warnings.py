@@ -1,10 +1,12 @@
 """What is allowed in a queue's spec but probably not meant. Conditions and `dra check` show the same list."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
-from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, figure
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, figure
 from dra_scheduling.queues.queue_terms import QueueProblem, QueueTerms
-from dra_scheduling.queues.queue_tree import QueueTree
+from dra_scheduling.queues.queue_tree import SHOWN_NAMES, QueueTree
 
 
 def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tuple[QueueProblem, ...]:
@@ -12,7 +14,38 @@ def queue_warnings(tree: QueueTree, queue: str, classes: Collection[str]) -> tup
     if tree.errors(queue):
         return ()
     terms = tree.terms(queue)
-    return (*_about_limits(tree, terms), *_about_children(tree, terms), *_about_devices(tree, terms, classes))
+    return (
+        *_about_limits(tree, terms),
+        *_about_children(tree, terms),
+        *_about_devices(tree, terms, classes),
+        *_about_default(tree, terms),
+    )
+
+
+def unlisted_warnings(terms: QueueTerms, unlisted: Mapping[str, Collection[str]]) -> Iterator[QueueProblem]:
+    """Yield the ways around the queue's quotas and limits, given the unlisted DeviceClasses by resource."""
+    for resource, path in terms.paths.items():
+        quota, limit, _ = terms.allowance(resource)
+        if resource in unlisted and (limit < INFINITE or 0 < quota < INFINITE):
+            names = in_short(sorted(unlisted[resource]), SHOWN_NAMES)
+            message = f"claims for DeviceClass {names} get {resource} devices for free: {listing_advice(resource)}"
+            yield QueueProblem("DeviceClassNotCharged", path, message)
+
+
+def listing_advice(resource: str) -> str:
+    """Return how to make a DeviceClass count for the resource."""
+    return "add it to " + ("DRA_GPU (--gpu)" if resource == GPU else "the resource's deviceClasses")
+
+
+def _about_default(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:
+    if terms.name == DEFAULT_QUEUE and min(terms.allowance(GPU)[:2]) >= INFINITE:
+        rivals = [name for name in tree.children(terms.parent) if 0 < tree.terms(name).allowance(GPU).quota < INFINITE]
+        if rivals:
+            message = (
+                f"its gpu quota is unlimited, so pods without a queue can take and keep the quota of "
+                f"{in_short(rivals, SHOWN_NAMES)}; set a number"
+            )
+            yield QueueProblem("DefaultQuotaUnlimited", f"{terms.paths[GPU]}.quota", message)
 
 
 def _about_limits(tree: QueueTree, terms: QueueTerms) -> Iterator[QueueProblem]:

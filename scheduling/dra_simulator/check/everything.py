@@ -4,6 +4,7 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.fit.pod_class import PodClass
@@ -91,6 +92,7 @@ class _Checks:
         self._around = Surroundings.of(world, self._index, self._supply.cluster.inventory.offers)
         self._replicas = _by_template(world.of(Pod))
         self._empty = EmptyCluster(world, features)
+        self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
         self._queues = QueueChecks(world, self._index.classes)
         self._groups = GroupChecks(world)
         self._storage = StorageChecks(world, self._empty.cluster.volumes)
@@ -106,7 +108,9 @@ class _Checks:
         match value:
             case DeviceClass():
                 yield from class_remarks(value, self._index, self._given.offer)
-                yield from uncharged_remarks(value, self._empty.cluster, frozenset().union(*self._around.offers))
+                yield from uncharged_remarks(
+                    value, self._empty.cluster, frozenset().union(*self._around.offers), self._unlisted
+                )
             case ResourceClaim():
                 wanting = value.metadata.name if value.status.allocation is None else ""
                 yield from self._of_claim(wanting, value.spec, "$.spec")

@@ -152,3 +152,10 @@ def test_check_finds_a_way_around_quota(gpu: str, free: str) -> None:
 
     assert free in dra("check", "-", "--gpu", gpu, text=text).out
     assert free not in dra("check", "-", "--gpu", f"{GPU_CLASS},{GPU_NAME}", text=text).out
+
+
+def test_check_finds_an_unlisted_class_for_the_same_devices() -> None:
+    def findings(gpu: str) -> int:
+        return dra("check", "-", "--gpu", gpu, text=as_input({})).out.count("gets gpu devices for free")
+
+    assert findings(GPU_CLASS) == findings(f"a,{GPU_CLASS}") + 1

@@ -52,7 +52,7 @@ def test_a_problem_is_a_condition_of_that_queue_alone(expected: str) -> None:
     tree = tree_of(queue("good"), *PROBLEMS[expected])
     table = table_of(tree, 8, {}, {"good": 8} if expected.startswith("True") else {"good": 8, "q": 8})
 
-    valid, orphan, _ = queue_status(figures_of(table, "q", ["fpga"]), QueueStatus(), "").conditions
+    valid, orphan, _ = queue_status(figures_of(table, "q", ["fpga"], {}), QueueStatus(), "").conditions
 
     head, _, text = expected.partition(": ")
     refusal = tree.refusal("q")

@@ -63,6 +63,23 @@ def racks(nodes: int) -> Json:
     }
 
 
+def filling(nodes: int, queues: int) -> Json:
+    """Return empty nodes and a pod for each GPU, spread over so many top queues."""
+    names = [f"q{number}" for number in range(queues)]
+    pods = [{"gpus": 1, **({"queue": names[number % queues]} if queues else {})} for number in range(nodes * GPUS)]
+    return {
+        "nodes": racks(nodes)["nodes"],
+        "quotas": dict.fromkeys(names, 0),
+        "pods": {f"p{number}": pod for number, pod in enumerate(pods)},
+    }
+
+
+def elastic_gang(nodes: int) -> Json:
+    """Return empty nodes and one gang with a pod for each GPU, of which it needs 4."""
+    pods = {"g": {"count": nodes * GPUS, "gpus": 1, "group": "g"}}
+    return {"nodes": racks(nodes)["nodes"], "groups": {"g": {"min": 4}}, "pods": pods}
+
+
 def behind_gang(nodes: int) -> Json:
     """Return the impossible gang, and small jobs behind it."""
     world = impossible_gang(nodes)
@@ -84,7 +101,13 @@ VICTIMS = (
     Row("reclaim-all", lambda nodes: single_jobs(nodes, nodes * GPUS), 30, "KAI 694 s"),
     Row("consolidation", lambda nodes: scattered(nodes, max(nodes * 41 // 500, 1)), 5, "KAI 456 s"),
 )
-GANGS = (Row("gangs-in-racks", racks, 5, "Kueue 37 jobs/s", nodes=5_000),)
+GANGS = (
+    Row("gangs-in-racks", racks, 5, "Kueue 37 jobs/s", nodes=5_000),
+    Row("elastic-gang", elastic_gang, None),
+    Row("no-queues", lambda nodes: filling(nodes, 0), None),
+    Row("ten-queues", lambda nodes: filling(nodes, 10), None),
+    Row("many-queues", lambda nodes: filling(nodes, 20 * nodes), None),
+)
 
 
 class LonePodTimer:

@@ -1,19 +1,17 @@
-"""Writes the status of Queues, their Events, and the usage record. Whatever fails is tried with the next sample."""
+"""Writes the status of Queues, their Events, and the usage record."""
 
 import asyncio
-from collections import OrderedDict
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 
 from msgspec.structs import replace
 
 from dra_kube.api import Api
-from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Sleep
 from dra_operator.api.events import EventMessage, EventType, Regarding
 from dra_operator.api_resources import BY_KIND
-from dra_operator.logs import log
 from dra_operator.roles.scheduler.queue_sampler import QueueSample
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.ids import ObjectKey
@@ -24,9 +22,7 @@ from dra_scheduling.wire import key_of, write
 
 WRITE_PAUSE = 0.05
 """Seconds between two writes: the status of thousands of queues must not crowd out binds."""
-ERROR_PAUSE = 5.0
-
-_log = log("queues")
+NO_SAMPLE = QueueSample(0.0, {}, {})
 
 
 class QueueWriter:
@@ -43,56 +39,47 @@ class QueueWriter:
     ) -> None:
         self._api, self._cache, self._tell = api, cache, tell
         self._may_write, self._sleep = may_write, sleep
-        self._sample = QueueSample(0.0, {}, {})
-        self._is_fresh = asyncio.Event()
-        self._outdated: OrderedDict[str, None] = OrderedDict()
+        self._sample = NO_SAMPLE
+        self._outdated = WorkQueue[str]("queues")
+        # Apart, so that the record does not wait for the status of thousands of queues.
+        self._usage = WorkQueue[str]("queues")
         self._written: dict[str, tuple[str, QueueFigures]] = {}
         """By name, the UID and the figures. The stored status is no guide: KAI's CRD prunes `fairShare` from it."""
         self._meter: UsageMeter | None = None
 
+    def jobs(self) -> list[Coroutine[None, None, None]]:
+        """Return what is to run until it is cancelled."""
+        return [self._outdated.work(self._write_status), self._usage.work(self._record_usage)]
+
     def submit(self, sample: QueueSample) -> None:
         """Take a sample; it replaces one that is not written yet."""
-        self._sample = sample
-        self._is_fresh.set()
+        if self._is_leading():
+            before, self._sample = self._sample.queues, sample
+            self._usage.add(USAGE_NAME)
+            for name in {**before, **sample.queues}:
+                if before.get(name) is not sample.queues.get(name):
+                    self._outdated.add(name)
 
-    async def run(self) -> None:
-        """Write until cancelled."""
-        while True:
-            await self._is_fresh.wait()
-            await self.flush()
+    def _is_leading(self) -> bool:
+        """Whether this replica may write. If not it forgets everything: another one writes and meters meanwhile."""
+        if self._may_write():
+            return True
+        self._sample, self._written, self._meter = NO_SAMPLE, {}, None
+        return False
 
-    async def flush(self) -> None:
-        """Write until everything is current, or a newer sample has come."""
-        self._is_fresh.clear()
-        sample = self._sample
-        if not self._may_write():
-            # Another replica writes and meters meanwhile.
-            self._written, self._meter = {}, None
+    async def _write_status(self, name: str) -> None:
+        # Thousands of queues that need no write must not hold up the event loop.
+        await asyncio.sleep(0)
+        queue, figures = self._cache.get(Queue, ObjectKey("", name)), self._sample.queues.get(name)
+        written = self._written.pop(name, None)
+        if queue is None or figures is None or not self._is_leading():
             return
-        await self._record_usage(sample)
-        self._written = {name: known for name, known in self._written.items() if self._is_current(name, known, sample)}
-        self._outdated.update((name, None) for name in sample.queues if name not in self._written)
-        while self._outdated and self._may_write():
-            name, _ = self._outdated.popitem(last=False)
-            queue = self._cache.get(Queue, ObjectKey("", name))
-            if queue is not None and name in sample.queues:
-                await self._write_status(queue, sample.queues[name], time_of(sample.time))
-            if self._is_fresh.is_set():
-                return
-
-    def _is_current(self, name: str, written: tuple[str, QueueFigures], sample: QueueSample) -> bool:
-        queue = self._cache.get(Queue, ObjectKey("", name))
-        return queue is not None and written == (queue.metadata.uid, sample.queues.get(name))
-
-    async def _write_status(self, queue: Queue, figures: QueueFigures, now: str) -> None:
-        status = queue_status(figures, queue.status, now)
-        if status == queue.status:
-            await asyncio.sleep(0)
-        elif await self._put(replace(queue, status=status)):
-            self._announce(queue, status)
-        else:
-            return
-        self._written[queue.name] = (queue.metadata.uid, figures)
+        if written != (queue.metadata.uid, figures):
+            status = queue_status(figures, queue.status, time_of(self._sample.time))
+            if status != queue.status:
+                await self._put(replace(queue, status=status))
+                self._announce(queue, status)
+        self._written[name] = (queue.metadata.uid, figures)
 
     def _announce(self, queue: Queue, status: QueueStatus) -> None:
         """Record an Event for each condition whose reason has changed. A new queue that is fine gets none."""
@@ -105,26 +92,20 @@ class QueueWriter:
                     EventMessage(regarding=Regarding.of(queue), severity=severity, reason=now.reason, message=message)
                 )
 
-    async def _record_usage(self, sample: QueueSample) -> None:
-        record = self._cache.get(QueueUsage, ObjectKey("", USAGE_NAME))
-        if record is None:
+    async def _record_usage(self, name: str) -> None:
+        record, sample = self._cache.get(QueueUsage, ObjectKey("", name)), self._sample
+        if record is None or sample is NO_SAMPLE or not self._is_leading():
             self._meter = None
             return
         meter = self._meter = self._meter or UsageMeter(sample.time)
-        meter.sample(sample.total, {name: one.allocated for name, one in sample.queues.items()}, sample.time)
-        if meter.is_due(record) and await self._put(replace(record, status=meter.folded_into(record))):
+        meter.sample(sample.total, {one.name: one.allocated for one in sample.queues.values()}, sample.time)
+        if meter.is_due(record):
+            await self._put(replace(record, status=meter.folded_into(record)))
             meter.written()
 
-    async def _put(self, value: Queue | QueueUsage) -> bool:
-        """Replace the status, unless the object has changed since it was read; return whether that worked."""
+    async def _put(self, value: Queue | QueueUsage) -> None:
+        """Replace the status, unless the object has changed since it was read."""
         try:
             await self._api.request("PUT", BY_KIND[type(value)].object_path(key_of(value), "status"), write(value))
-        except (ConflictError, MissingError):
+        finally:
             await self._sleep(WRITE_PAUSE)
-            return False
-        except ApiError as error:
-            _log.warning("status not written", kind=type(value).__name__, name=value.metadata.name, error=str(error))
-            await self._sleep(max(ERROR_PAUSE, error.retry_after))
-            return False
-        await self._sleep(WRITE_PAUSE)
-        return True

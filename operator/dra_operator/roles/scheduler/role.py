@@ -153,7 +153,7 @@ class SchedulerRole:
         self._thread.start()
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
-        writers += [self._disruptions.run(), self._plain.run(), self._queues.run(), *self._groups.jobs()]
+        writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
         return (self._tell_level(), self._tell_leadership(), self._status.run(), *writers)
 
     def leadership_changed(self) -> None:

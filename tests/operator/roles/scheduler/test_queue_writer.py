@@ -2,18 +2,25 @@
 
 import asyncio
 
+import pytest
+
+from dra_cases.call_counts import calls_of
+from dra_cases.gpu_clusters import cluster_of, cluster_with, objects
 from dra_cases.queue_tables import queue
 from dra_kube.api import Json
 from dra_kube.errors import ConflictError
 from dra_operating.api import ApiInMemory, Fault
+from dra_operating.loop import run_briefly, running
 from dra_operator.api.events import EventMessage
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.queue_sampler import SAMPLE_SECONDS, QueueSampler
+from dra_operator.roles.scheduler.queue_sampler import READS_AT_ONCE, SAMPLE_SECONDS, QueueSample, QueueSampler
 from dra_operator.roles.scheduler.queue_writer import QueueWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.queues import Queue
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.wire import KubernetesObject
 
 
 class PruningApi(ApiInMemory):
@@ -39,54 +46,106 @@ class Replica:
         self.sampler = QueueSampler(self.cluster, self.writer.submit)
         self.see(*queues)
 
-    def see(self, *queues: Queue) -> None:
-        for one in queues:
+    def see(self, *values: KubernetesObject) -> None:
+        for one in values:
             self.cache.put(one)
             self.cluster.apply(one)
 
-    def written(self, after: float = SAMPLE_SECONDS) -> list[str]:
+    async def written(self, after: float = SAMPLE_SECONDS) -> list[str]:
         self.now += after
         self.api.calls.clear()
         self.sampler.run(self.now)
-        asyncio.run(self.writer.flush())
+        await run_briefly(*self.writer.jobs())
         return [body["metadata"]["name"] for _, _, body in self.api.calls]
 
 
-def test_a_status_that_the_server_prunes_is_not_written_again() -> None:
+async def test_a_status_that_the_server_prunes_is_not_written_again() -> None:
     replica = Replica(queue("a"))
 
-    assert [replica.written(), replica.written()] == [["a"], []]
+    assert [await replica.written(), await replica.written()] == [["a"], []]
 
 
-def test_a_change_waits_for_the_next_sample_and_concerns_its_queue_only() -> None:
+async def test_a_change_waits_for_the_next_sample_and_concerns_its_queue_only() -> None:
     replica = Replica(queue("a"), queue("b"))
-    replica.written()
+    await replica.written()
     replica.see(queue("gone/b"))
 
-    assert [replica.written(after=0.1), replica.written()] == [[], ["b"]]
+    assert [await replica.written(after=0.1), await replica.written()] == [[], ["b"]]
     assert [(one.severity.value, one.reason) for one in replica.events] == [("Warning", "ParentNotFound")]
 
 
-def test_a_failed_write_is_repeated() -> None:
+async def test_a_failed_write_is_repeated() -> None:
     replica = Replica(queue("a"), queue("b"))
     replica.api.faults.append(Fault(verb="replace", path="/a/", error=ConflictError("replace", 409)))
 
-    assert [replica.written(), replica.written(), replica.written()] == [["a", "b"], ["a"], []]
+    replica.sampler.run(0)
+
+    async with asyncio.timeout(30), running(*replica.writer.jobs()):
+        while len(replica.api.calls) < 3:  # noqa: ASYNC110  the work queue's timer
+            await asyncio.sleep(0.01)
+
+    assert [body["metadata"]["name"] for _, _, body in replica.api.calls] == ["a", "b", "a"]
 
 
-def test_a_standby_writes_nothing() -> None:
+async def test_a_pod_changes_its_queue_the_parent_and_those_that_lose_a_share() -> None:
+    replica = Replica(*map(queue, ("top", "top/a", "b", "idle")))
+    pod = {"gpus": 2, "by": "plugin", "queue": "b"}
+    replica.see(*objects({"nodes": {"n": {"has": {"nvidia.com/gpu": 2}}}, "pods": {"b": pod}}))
+    await replica.written()
+
+    replica.see(*objects({"pods": {"a": {**pod, "queue": "a"}}}))
+
+    assert await replica.written() == ["a", "b", "top"]
+
+
+def test_many_queues_are_read_in_parts_and_then_only_if_they_change() -> None:
+    count, samples = READS_AT_ONCE + 1, list[QueueSample]()
+    cluster = cluster_of({"quotas": {f"many-{number}": 0 for number in range(count)}})
+    sampler = QueueSampler(cluster, samples.append)
+
+    assert (sampler.run(1), samples) == (1, [])
+    assert (sampler.run(1), len(samples[0].queues)) == (1 + SAMPLE_SECONDS, count)
+    cluster.apply(*objects({"pods": {"p": {"queue": "many-0"}}}))
+    assert calls_of(lambda: sampler.run(10)) < 5 * count
+    assert samples[1].queues["many-0"].requested["cpu"]
+
+
+@pytest.mark.parametrize(("card", "warned"), [("s", ["DeviceClassNotCharged"]), ("other", [])])
+def test_a_queue_is_warned_of_a_class_for_partitions_of_its_cards(card: str, warned: list[str]) -> None:
+    devices = [{"name": "whole", "is": {"k": 0}, "draws": {"s": {"m": 4}}}]
+    devices += [{"name": "part", "is": {"k": 1}, "draws": {card: {"m": 1}}}]
+    parts: list[Json] = [{"counters": [[name, {"m": 4}] for name in ("s", "other")]}, {"devices": devices}]
+    classes = {
+        name: {"selectors": [{"cel": {"expression": f"device.attributes['a'].k == {number}"}}]}
+        for number, name in enumerate(("a", "mig"))
+    }
+    slices = [{"node": "n", "count": 2, **part} for part in parts]
+    cluster = cluster_with(objects({"quotas": {"q": 1}, "nodes": {"n": {}}, "classes": classes, "slices": slices}))
+    samples: list[QueueSample] = []
+    sampler = QueueSampler(cluster, samples.append)
+
+    sampler.run(0)
+    cluster.remove(DeviceClass, ObjectKey("", "mig"))
+    sampler.run(10)
+
+    assert [[one.reason for one in sample.queues["q"].warnings] for sample in samples] == [warned, []]
+
+
+async def test_a_standby_writes_nothing_until_it_leads() -> None:
     replica = Replica(queue("a"))
     replica.is_leading = False
 
-    assert replica.written() == []
+    assert await replica.written() == []
+    replica.is_leading = True
+    assert await replica.written() == ["a"]
 
 
-def test_the_metrics_of_a_queue_end_with_it() -> None:
+async def test_the_metrics_of_a_queue_end_with_it() -> None:
     replica, labels = Replica(queue("measured", 2.5)), {"queue": "measured", "resource": "gpu"}
-    replica.written()
+    await replica.written()
     assert REGISTRY.get_sample_value("dra_scheduler_queue_quota", labels) == 2.5
 
     replica.cluster.remove(Queue, ObjectKey("", "measured"))
-    replica.written()
+    await replica.written()
 
     assert REGISTRY.get_sample_value("dra_scheduler_queue_quota", labels) is None
