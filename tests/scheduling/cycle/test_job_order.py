@@ -154,3 +154,13 @@ def test_pods_of_the_same_second_are_served_in_order_of_arrival(queues: tuple[st
         loop.scheduler.observe(ObjectChanged(read(manifest)), NOW - 1 + number / 100)
 
     assert loop.placed() == ["p", "z", "y"]
+
+
+def test_a_queue_whose_first_pod_backs_off_is_ranked_by_the_next() -> None:
+    loop = Loop(20)
+    loop.add(queue("a"), queue("b"), pods={"a": pod("a", count=4), "b1": pod("b", asks={GPU: 5}), "b2": pod("b")})
+    assert loop.placed(steps=1) == ["a-00"]
+
+    loop.scheduler.observe(BindRequestWrite(ObjectKey("default", "b1"), "b1", WriteResult.REFUSED), NOW)
+
+    assert loop.placed(steps=1) == ["b2"]
