@@ -1,6 +1,5 @@
 """From the decision to its effect on a real API server, with the disruption controller and Kubernetes' PodGroups."""
 
-import copy
 import dataclasses
 import os
 import re
@@ -17,14 +16,14 @@ from dra_builders import manifests
 from dra_cluster import admission
 from dra_cluster.apart import GROUP_GATES, Apart, group_api, set_apart
 from dra_cluster.faults import Decisive, Hold, Match, answer, passing
+from dra_cluster.kai_schemas import kai_schema
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import BY_PROGRAM, READY_SECONDS, RunningOperator, run_all
 from dra_cluster.stage import BUDGETS
 from dra_cluster.witness import Witness, leftovers, phase_of
 from dra_cluster.world import World, consumers, devices
-from dra_controlplane.client import Json, path_of
+from dra_controlplane.client import Json
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
-from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_oracle.answers import unpacked
@@ -36,11 +35,6 @@ BEST_EFFORT_ACCESS = Path(__file__).parents[2] / "manifests/overlays/best-effort
 BINDING = Match(method="POST", path="/binding$")
 EVICTION = Match(method="POST", path="/eviction$")
 DECISION = Match(method="POST", path="/bindrequests$")
-KAI_FIELDS = {
-    "spec": "podName selectedNode receivedResourceType receivedGPU selectedGPUGroups resourceClaimAllocations "
-    "extendedResourceClaimAllocation predictedNUMAZones backoffLimit",
-    "status": "phase reason failedAttempts",
-}
 
 
 @pytest.fixture(scope="module")
@@ -449,34 +443,8 @@ def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
 
 @pytest.fixture
 def kai_crd(apart: Apart) -> Iterator[None]:
-    """The CRD of BindRequests has only the fields of KAI's."""
-    name = "bindrequests.scheduling.run.ai"
-    ours = apart.api.get(DEFINITIONS, name)["spec"]["versions"]
-    theirs = copy.deepcopy(ours)
-    schema = theirs[0]["schema"]["openAPIV3Schema"]["properties"]
-    for part, fields in KAI_FIELDS.items():
-        schema[part] = {
-            "type": "object",
-            "properties": {one: schema[part]["properties"][one] for one in fields.split()},
-        }
-    del schema["spec"]["properties"]["resourceClaimAllocations"]["items"]["properties"]["claimUID"]
-
-    def stores_uid() -> bool:
-        spec = {"podName": "p", "podUID": "u", "selectedNode": "n"}
-        body = {
-            "apiVersion": "scheduling.run.ai/v1alpha2",
-            "kind": "BindRequest",
-            "metadata": {"name": "p"},
-            "spec": spec,
-        }
-        path = path_of(BIND_REQUESTS, namespace="default") + "?dryRun=All"
-        return "podUID" in apart.api.request("POST", path, body)["spec"]
-
-    apart.api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
-    wait_until(lambda: not stores_uid(), "KAI's schema")
-    yield
-    apart.api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
-    wait_until(stores_uid, "our schema")
+    with kai_schema(apart.api, "BindRequest"):
+        yield
 
 
 @pytest.mark.usefixtures("kai_crd")

@@ -1,18 +1,25 @@
 """Gangs from Jobs, JobSets and Kubernetes' PodGroups, with the real Job controller and garbage collector."""
 
+import json
 from collections.abc import Iterator
+from uuid import uuid4
 
 import pytest
 
 from dra_builders import manifests
+from dra_builders.gpu_worlds import queue
+from dra_builders.groups import member_of, pod_group
 from dra_cluster.apart import Apart, group_api
+from dra_cluster.faults import Match
 from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
+from dra_cluster.kai_schemas import kai_schema
 from dra_cluster.mirror import CLAIMS, EVENTS, PODS
 from dra_cluster.operators import RunningOperator
-from dra_cluster.world import World
+from dra_cluster.world import OF_CLUSTER, World
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
 
@@ -159,6 +166,80 @@ def test_job_sets_are_watched_while_their_crd_exists(site: World, grouper: Runni
     site.api.delete(DEFINITIONS, "jobsets.jobset.x-k8s.io")
     wait_until(lambda: "stopped watching" in grouper.log_tail(start, 10**6), "the watch to stop", seconds=PATIENCE)
     assert (grouper.pid, grouper.ask("/readyz")[0]) == (process, 200)
+
+
+def test_a_pod_follows_the_label_of_its_workflow(
+    site: World, grouper: RunningOperator, operator: RunningOperator
+) -> None:
+    grouper.run()
+    site.node("n")
+    operator.wait_seen(site.create(queue(site.named("team"), {})))
+    metadata = {"name": "w", "labels": {"kai.scheduler/queue": "typo"}}
+    workflow = create_custom(site, "argoproj.io/v1alpha1", "Workflow", metadata=metadata)
+    own = {"name": "step", "labels": {"project": "absent"}, "ownerReferences": [controller_of(workflow)]}
+    site.create(manifests.pod("step") | {"metadata": own})
+    site.pending("step", "typo")
+
+    path = path_of("argoproj.io/v1alpha1/workflows", "w", namespace=site.namespace)
+    site.api.patch(path, {"metadata": {"labels": {"kai.scheduler/queue": None, "project": site.named("team")}}})
+
+    site.bound("step")
+
+
+@pytest.fixture
+def kai_crds(apart: Apart) -> Iterator[None]:
+    with kai_schema(apart.api, "Queue"), kai_schema(apart.api, "PodGroup"):
+        yield
+
+
+@pytest.mark.usefixtures("kai_crds")
+def test_with_kais_crds_device_quotas_hold_and_pruned_fields_are_not_written_again(
+    apart: Apart, site: World, grouper: RunningOperator, operator: RunningOperator
+) -> None:
+    grouper.run()
+    team, queues, gpu = site.named("team"), OF_CLUSTER["Queue"], site.gpu_class()
+
+    def limited(limit: int) -> Json:
+        quotas = json.dumps([{"name": "card", "deviceClasses": [gpu], "limit": limit}])
+        return {"metadata": {"name": team, "annotations": {DEVICE_QUOTAS_ANNOTATION: quotas}}}
+
+    def status(name: str) -> Json:
+        return dict(site.api.get(queues, name).get("status", {}))
+
+    def writes_after_a_sample() -> int:
+        name = site.create(queue("", {}) | {"metadata": {"name": site.named(uuid4().hex)}})["metadata"]["name"]
+        wait_until(lambda: status(name), "the status of a new queue")
+        return len(apart.proxy.writes(Match(path=f"/queues/{team}|/{site.namespace}/podgroups")))
+
+    operator.wait_seen(site.create(queue(team, {}) | limited(1)))
+    site.gpu_node("n", 2)
+    spec = job_spec(2, manifests.from_template("gpu", site.gpu_template(gpu)))
+    spec["template"]["metadata"] = {"labels": {"kai.scheduler/queue": team}}
+    job(site, "train", spec, {MINIMUM: "2", "kai.scheduler/staleness-grace-period": "1h"})
+    assert "drops stalenessGracePeriod" in event(site, "Job", "PodGrouperWarning")
+    condition(site, "OverLimit")
+    (reason,) = groups(site)[0]["status"]["schedulingConditions"][0]["reasons"]
+    assert reason["details"]["queueDetails"]["queueResourceLimits"]["card"] == "1"
+
+    site.api.patch(path_of(queues, team), limited(2))
+
+    wait_bound(site, 2)
+    condition(site, "Scheduled")
+    wait_until(lambda: status(team).get("allocated", {}).get("card") == "2", "the queue's figures")
+    assert "fairShare" not in status(team)
+    wait_until(lambda: writes_after_a_sample() == writes_after_a_sample(), "the writes to end")
+
+
+def test_pods_are_not_marked_for_autoscalers_if_their_group_says_so(site: World) -> None:
+    site.node("n")
+    for name, is_marked in (("quiet", False), ("marked", True)):
+        site.create(pod_group(name, {}) | {"metadata": {"name": name}, "spec": {"markUnschedulable": is_marked}})
+        pod = manifests.pod(name, nodeSelector={"no": "such"})
+        site.create(pod | {"metadata": {"name": name, **member_of(name)}})
+
+        site.pending(name, "0/1 nodes fit")
+
+        assert (site.find_pod(name)["status"]["conditions"][0]["reason"] == "Unschedulable") is is_marked
 
 
 def kubernetes_group(site: World, *claims: Json, **spec: object) -> None:

@@ -1,0 +1,68 @@
+"""Cuts our CRDs down to the fields that KAI's have, so that the API server prunes what it prunes there."""
+
+import copy
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from dra_controlplane.client import ApiClient, Json, path_of
+from dra_controlplane.installation import DEFINITIONS
+from dra_controlplane.waiting import wait_until
+
+KAI_FIELDS = {
+    "BindRequest": {
+        "spec": "podName selectedNode receivedResourceType receivedGPU selectedGPUGroups resourceClaimAllocations "
+        "extendedResourceClaimAllocation predictedNUMAZones backoffLimit",
+        "spec.resourceClaimAllocations": "name allocation",
+        "status": "phase reason failedAttempts",
+    },
+    "Queue": {
+        "spec": "displayName parentQueue priority preemptMinRuntime reclaimMinRuntime resources",
+        "status": "childQueues allocated allocatedNonPreemptible requested conditions",
+        "status.conditions": "type status reason message lastTransitionTime",
+    },
+    # From before KAI had preemptionDelay and stalenessGracePeriod.
+    "PodGroup": {
+        "spec": "minMember minSubGroup queue priorityClassName preemptibility topologyConstraint subGroups "
+        "markUnschedulable schedulingBackoff",
+        "status": "conditions schedulingConditions resourcesStatus",
+        "status.conditions": "type status reason message lastTransitionTime transitionID",
+    },
+}
+PRUNED_SPECS: dict[str, Json] = {
+    "BindRequest": {"podName": "p", "podUID": "u", "selectedNode": "n"},
+    "Queue": {"deviceResources": [{"name": "x"}]},
+    "PodGroup": {"stalenessGracePeriod": "1s"},
+}
+
+
+@contextmanager
+def kai_schema(api: ApiClient, kind: str) -> Iterator[None]:
+    """Within the block, the CRD of the kind has only KAI's fields."""
+    name = f"{kind.lower()}s.scheduling.run.ai"
+    definition = api.get(DEFINITIONS, name)["spec"]
+    ours, theirs = definition["versions"], copy.deepcopy(definition["versions"])
+    for path, fields in KAI_FIELDS[kind].items():
+        _keep_only(theirs[0]["schema"]["openAPIV3Schema"], path, fields)
+
+    def prunes() -> bool:
+        version, spec = f"scheduling.run.ai/{ours[0]['name']}", PRUNED_SPECS[kind]
+        body = {"apiVersion": version, "kind": kind, "metadata": {"name": "p"}, "spec": spec}
+        namespace = "default" if definition["scope"] == "Namespaced" else None
+        path = path_of(f"{version}/{kind.lower()}s", namespace=namespace)
+        return bool(spec.keys() - api.request("POST", f"{path}?dryRun=All", body)["spec"].keys())
+
+    api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
+    try:
+        wait_until(prunes, "KAI's schema")
+        yield
+    finally:
+        api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
+        wait_until(lambda: not prunes(), "our schema")
+
+
+def _keep_only(schema: Json, path: str, fields: str) -> None:
+    for name in path.split("."):
+        schema = schema["properties"][name]
+        schema = schema.get("items", schema)
+    schema.pop("x-kubernetes-validations", None)
+    schema["properties"] = {one: schema["properties"][one] for one in fields.split()}
