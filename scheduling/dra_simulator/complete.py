@@ -42,6 +42,8 @@ from dra_simulator.crd_schema import refused_by_schema
 from dra_simulator.gang_controllers import add_workload, is_custom_workload
 from dra_simulator.identity import Names, uid_of, with_uid
 from dra_simulator.load import Loaded, Manifest
+from dra_simulator.operators.child_manifests import UnknownPodsError
+from dra_simulator.operators.played_operators import PlayedOperators
 from dra_simulator.problems import InputProblem
 from dra_simulator.replicas import PodMaker, Workload, workload_of
 from dra_simulator.schema import fields_that_do_not_exist
@@ -126,6 +128,7 @@ def complete(
         reader.ignored[NO_OBJECT] = loaded.others
     for manifest in loaded.manifests:
         reader.take(manifest)
+    reader.play_operators()
     objects = tuple(_with_controllers(reader))
     return World(
         objects=tuple(sorted(objects, key=lambda value: (type(value).__name__, key_of(value)))),
@@ -145,6 +148,7 @@ class _Reader:
     __slots__ = (
         "_kept",
         "_names",
+        "_operators",
         "_seen",
         "custom",
         "files",
@@ -163,6 +167,7 @@ class _Reader:
         self.scheduler_names = scheduler_names
         self._names = Names(namespace)
         self._kept = kept
+        self._operators = PlayedOperators()
         self._seen: dict[ManifestSubject, Manifest] = {}
         self.files: dict[ManifestSubject, str] = {}
         self.ignored: Counter[str] = Counter()
@@ -179,6 +184,16 @@ class _Reader:
         place = "" if _has_name(manifest.raw) else manifest.place
         with self.noting_problems(manifest.file, place, manifest.raw):
             self._sort(self._names.complete(manifest))
+
+    def play_operators(self) -> None:
+        """Take in the objects that operators would create, once the whole input is read."""
+        for workload in self._operators.workloads:
+            with self.noting_problems(workload.file):
+                try:
+                    for child in self._operators.children(workload):
+                        self.take(child)
+                except UnknownPodsError as why:
+                    self.ignored[f"{workload.raw['apiVersion']} {workload.raw['kind']} {why}"] += 1
 
     @contextmanager
     def noting_problems(self, file: str, place: str = "", raw: object = None) -> Iterator[None]:
@@ -229,9 +244,12 @@ class _Reader:
     def _sort_unknown(self, manifest: Manifest, api: str) -> None:
         if self.policies.take(api, manifest.raw):
             return
-        workload = workload_of(manifest.raw)
+        is_played = self._operators.take(manifest)
+        workload = None if is_played else workload_of(manifest.raw)
         if is_custom_workload(manifest.raw):
             self.custom.append(manifest)
+        if is_played:
+            return
         if workload is None:
             self.ignored[api] += 1
         elif self._is_new(subject := ManifestSubject(workload.kind, workload.key), manifest):

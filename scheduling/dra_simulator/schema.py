@@ -35,6 +35,11 @@ def fields_that_do_not_exist(
     return tuple(_unknown(written, name, "$"))
 
 
+def pod_spec_of(raw: Mapping[str, object]) -> dict[str, object]:
+    """Return the fields that belong to a pod's spec, of a spec that has others among them."""
+    return {field: value for field, value in raw.items() if field in _schema().types[POD_SPEC]}
+
+
 def _unknown(value: object, type_name: str, path: str) -> Iterator[WireFault]:
     if type_name.startswith("[]") and isinstance(value, list):
         for number, item in enumerate(value):

@@ -18,10 +18,7 @@ NOT_NOW = frozenset(
         ("batch", "CronJob"),
         ("keda.sh", "ScaledJob"),
         ("ray.io", "RayCronJob"),
-        ("trainer.kubeflow.org", "TrainJob"),
         ("kueue.x-k8s.io", "Workload"),
-        ("trainer.kubeflow.org", "TrainingRuntime"),
-        ("trainer.kubeflow.org", "ClusterTrainingRuntime"),
     }
 )
 

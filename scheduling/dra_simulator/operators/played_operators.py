@@ -1,0 +1,56 @@
+"""Collects the workloads that need an operator, and the runtimes that they may name anywhere in the input."""
+
+from collections.abc import Callable, Iterator, Mapping
+
+from dra_scheduling.jobs.owner_kinds import group_and_kind
+from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.workload_specs import CustomWorkload
+from dra_scheduling.wire import InvalidObjectError, read_as
+from dra_simulator.load import Manifest
+from dra_simulator.operators.argo_workflows import of_workflow
+from dra_simulator.operators.child_manifests import Raw, Runtimes, UnknownPodsError
+from dra_simulator.operators.serving import of_inference_service, of_knative_service
+from dra_simulator.operators.train_jobs import of_train_job
+
+OPERATORS: Mapping[tuple[str, str], Callable[[Raw, Runtimes], Iterator[Raw]]] = {
+    ("trainer.kubeflow.org", "TrainJob"): of_train_job,
+    ("argoproj.io", "Workflow"): of_workflow,
+    ("serving.knative.dev", "Service"): of_knative_service,
+    ("serving.kserve.io", "InferenceService"): of_inference_service,
+}
+RUNTIMES = frozenset({("trainer.kubeflow.org", "TrainingRuntime"), ("serving.kserve.io", "ServingRuntime")})
+OF_CLUSTER = "Cluster"
+
+
+class PlayedOperators:
+    """Take all manifests first, then ask for the children of each of the `workloads`."""
+
+    def __init__(self) -> None:
+        self.workloads: list[Manifest] = []
+        self._runtimes: dict[tuple[str, str, str], Raw] = {}
+
+    def take(self, manifest: Manifest) -> bool:
+        """Return whether the object is such a workload or a runtime. Raises `InvalidObjectError`."""
+        group, kind = _kind_of(manifest.raw)
+        is_runtime = (group, kind.removeprefix(OF_CLUSTER)) in RUNTIMES
+        if not is_runtime and (group, kind) not in OPERATORS:
+            return False
+        meta = read_as(CustomWorkload, {**manifest.raw, "spec": {}}).metadata
+        if not meta.name:
+            raise InvalidObjectError(f"{kind} without a name", "$.metadata.name", "expected a name")
+        if is_runtime:
+            self._runtimes[kind, "" if kind.startswith(OF_CLUSTER) else meta.namespace, meta.name] = manifest.raw
+        else:
+            self.workloads.append(manifest)
+        return True
+
+    def children(self, workload: Manifest) -> list[Manifest]:
+        """Return what its operator would create. Raises `InvalidObjectError` or `UnknownPodsError`."""
+        raw: Raw = workload.raw
+        if raw["metadata"].get("uid"):
+            raise UnknownPodsError("that a cluster runs already")
+        return [Manifest(file=workload.file, raw=one) for one in OPERATORS[_kind_of(raw)](raw, self._runtimes)]
+
+
+def _kind_of(raw: Raw) -> tuple[str, str]:
+    return group_and_kind(OwnerReference(raw["apiVersion"], raw["kind"]))
