@@ -9,7 +9,7 @@ import pytest
 from dra_builders import manifests
 from dra_builders.gpu_worlds import queue
 from dra_builders.groups import member_of, pod_group
-from dra_cluster.apart import Apart, group_api
+from dra_cluster.apart import COMPOSITE_API, Apart, group_api
 from dra_cluster.faults import Match
 from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
 from dra_cluster.kai_schemas import kai_schema
@@ -275,3 +275,30 @@ def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
     (claim,) = site.api.items(CLAIMS, namespace=site.namespace)
     assert set(map(site.node_of, "ab")) == {large}
     assert [(one["resource"], one["name"]) for one in claim["status"]["reservedFor"]] == [("podgroups", "g")]
+
+
+def test_a_composite_group_starts_whole_and_each_child_has_its_own_claim(site: World) -> None:
+    if group_api().endswith("v1alpha2"):
+        pytest.skip("CompositePodGroups came with Kubernetes 1.37")
+
+    def create(kind: str, name: str, gang: Json, **spec: object) -> None:
+        spec |= {"schedulingPolicy": {"gang": gang}, "workloadRef": {"workloadName": "w", "templateName": name}}
+        site.create({"apiVersion": COMPOSITE_API, "kind": kind, "metadata": {"name": name}, "spec": spec})
+
+    composites, leaves = f"{COMPOSITE_API}/compositepodgroups", f"{group_api()}/podgroups"
+    site.gpu_node("n1", 1)
+    claim = manifests.from_template("gpu", site.gpu_template(site.gpu_class()))
+    create("CompositePodGroup", "top", {"minGroupCount": 2})
+    for name in "ab":
+        create("PodGroup", name, {"minCount": 1}, parentCompositePodGroupName="top", resourceClaims=[claim])
+        site.pod(name, claim, schedulingGroup={"podGroupName": name})
+    site.pending("a", "CompositePodGroup", "does not fit")
+    condition(site, "Unschedulable", leaves)
+    assert site.bound_pods() == []
+
+    site.gpu_node("n2", 1)
+
+    assert condition(site, "Scheduled", composites)["type"] == "CompositePodGroupInitiallyScheduled"
+    assert condition(site, "Scheduled", leaves)["type"] == "PodGroupInitiallyScheduled"
+    users = (user for one in site.api.items(CLAIMS, namespace=site.namespace) for user in one["status"]["reservedFor"])
+    assert sorted((one["resource"], one["name"]) for one in users) == [("podgroups", "a"), ("podgroups", "b")]

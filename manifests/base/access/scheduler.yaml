@@ -36,7 +36,7 @@ rules:
     resources: [topologies]
     verbs: [get, list, watch]
   - apiGroups: [scheduling.k8s.io]
-    resources: [priorityclasses, podgroups]
+    resources: [priorityclasses, podgroups, compositepodgroups, workloads]
     verbs: [get, list, watch]
   - apiGroups: [karpenter.sh]
     resources: [nodepools, nodeclaims]
@@ -91,7 +91,7 @@ rules:
     resources: [podgroups/status]
     verbs: [update]
   - apiGroups: [scheduling.k8s.io]
-    resources: [podgroups/status]
+    resources: [podgroups/status, compositepodgroups/status]
     verbs: [patch]
   # Stale gangs. Not needed unless DRA_EVICTION=on.
   - apiGroups: [""]

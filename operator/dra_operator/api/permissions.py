@@ -27,7 +27,7 @@ from dra_operator.api_resources import (
 )
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
 from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import KubernetesGroup
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 LEADING = frozenset(Role)
@@ -91,7 +91,7 @@ def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Per
     wanted += [
         _on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES, POD_GROUPS) if resource in watched
     ]
-    wanted += [_on(resource, "patch", "status") for resource in watched if resource.kind is KubernetesPodGroup]
+    wanted += [_on(resource, "patch", "status") for resource in watched if issubclass(resource.kind, KubernetesGroup)]
     if settings.eviction is EvictionMode.ON and POD_GROUPS in watched:
         wanted.append(_on(PODS, "create", "eviction"))
     if settings.bind_requests is BindRequestsMode.DEVICES:

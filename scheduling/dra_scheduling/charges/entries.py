@@ -92,7 +92,7 @@ class EntryReader(NamedTuple):
         job = self.sources.jobs.job_of(pod)
         queue = job.queue if pod.spec.scheduler_name in self.sources.scheduler_names else OTHER_SCHEDULERS
         payer = Payer(queue, self._stage(pod, commitment), job.is_preemptible)
-        claims = _claims_of(pod, job, payer) if pod.spec.resource_claims else {}
+        claims = _claims_of(pod, self.sources.jobs.kubernetes.named_by(pod), payer) if pod.spec.resource_claims else {}
         if commitment is None:
             return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod))), claims)
         special = _special_of(commitment)
@@ -243,11 +243,11 @@ def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocatio
     return next((one.special for one in commitment.intents if one.special), None) if commitment else None
 
 
-def _claims_of(pod: Pod, job: Job, payer: Payer) -> dict[ObjectKey, ClaimUser]:
+def _claims_of(pod: Pod, group: Job | None, payer: Payer) -> dict[ObjectKey, ClaimUser]:
     names, claims = claim_names(pod), {}
     for entry in pod.spec.resource_claims:
         # No real name has a slash. The members of a group agree on this one, so their claim is requested once.
-        unmade = f"{job.key if entry in job.claims else pod.metadata.uid}/{entry.name}"
+        unmade = f"{group.key if group and entry in group.claims else pod.metadata.uid}/{entry.name}"
         if name := names.get(entry.name, unmade):
             claims[ObjectKey(pod.metadata.namespace, name)] = ClaimUser(payer, entry.resource_claim_template_name or "")
     return claims

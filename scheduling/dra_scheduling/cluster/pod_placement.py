@@ -111,7 +111,7 @@ def assignment_of(
 ) -> Assignment:
     """Return the assignment of a pod to a node that takes it, with devices and volumes."""
     assignment = _with_volumes(cluster, _with_node_resources(cluster, _assignment(pod, node, resolved, placement)))
-    job = cluster.jobs.group_of(pod)
+    job = cluster.jobs.kubernetes.named_by(pod)
     if job is None or not job.claims:
         return assignment
     keys = (claim_key(pod, entry.name) for entry in pod.spec.resource_claims if entry in job.claims)

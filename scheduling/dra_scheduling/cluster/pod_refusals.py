@@ -19,7 +19,8 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
         return job.fault
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
-    return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, job)
+    group = cluster.jobs.kubernetes.named_by(pod)
+    return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, group)
 
 
 def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:

@@ -2,7 +2,7 @@
 
 import math
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import msgspec
 from msgspec.structs import replace
@@ -13,8 +13,9 @@ from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.kai_reasons import reason_details, scheduling_condition
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.kubernetes_trees import object_of
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -54,8 +55,24 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
 
 def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GroupReport:
     """Return the report on a group, given the latest decisions about pending pods."""
-    jobs = cluster.jobs
-    members, placed = jobs.members(job), jobs.placed(job)
+    return _report(cluster, job, cluster.jobs.members(job), waiting)
+
+
+def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> Iterator[GroupReport]:
+    """Yield a report on each group below a CompositePodGroup."""
+    jobs, by_leaf = cluster.jobs, dict[str, list[Pod]]()
+    for pod in jobs.members(job):
+        by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
+    for group in (one for child in job.root.children for one in child.walk()):
+        key = object_of(job, group.name)
+        part = replace(job, key=key, uid=jobs.groups[key].metadata.uid, root=replace(group, name=""))
+        yield _report(cluster, part, [pod for leaf in group.leaves() for pod in by_leaf.get(leaf.name, ())], waiting)
+
+
+def _report(
+    cluster: Cluster, job: Job, members: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]
+) -> GroupReport:
+    placed = [pod for pod in members if cluster.placements.is_committed(pod.key) and not pod.metadata.is_deleting]
     pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
     pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
     completed = list(filter(has_completed, members))
@@ -142,9 +159,10 @@ def kubernetes_conditions(
 ) -> tuple[Condition, ...]:
     """Return the conditions of a PodGroup of Kubernetes in that API version. Once scheduled, it stays so."""
     conditions, kind = before.conditions, SCHEDULED_CONDITIONS[version]
+    kind, invalid = (f"Composite{kind}", "Invalid") if report.key.kind == COMPOSITE_GROUP else (kind, "SchedulerError")
     known = condition_of(conditions, kind)
     if (known is None or not known.is_true) and (report.is_waiting or report.scheduled.is_true):
-        reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": "SchedulerError"}.get(report.scheduled.reason, UNSCHEDULABLE)
+        reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": invalid}.get(report.scheduled.reason, UNSCHEDULABLE)
         new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
         conditions = with_condition(conditions, new)
     if report.disruption is not None:

@@ -11,6 +11,7 @@ from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyC
 from dra_scheduling.model.pods import PodResourceClaim, Rank
 
 LONE_POD, POD_GROUP, KUBERNETES_GROUP = "Pod", "PodGroup", "PodGroup.scheduling.k8s.io"
+COMPOSITE_GROUP = "CompositePodGroup"
 NON_PREEMPTIBLE_PRIORITY = 100
 
 
@@ -52,6 +53,8 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
     minimum: int = 1
     children: tuple["MemberGroup", ...] = ()
     constraint: TopologyConstraint = TopologyConstraint()
+    is_whole: bool = False
+    """Whether all pods below it are evicted together, in a job whose pods otherwise go singly."""
 
     def walk(self) -> Iterator["MemberGroup"]:
         """Yield this group and all below it, parents first."""

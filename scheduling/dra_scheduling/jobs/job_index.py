@@ -5,11 +5,12 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.kai_groups import job_of_group
-from dra_scheduling.jobs.kubernetes_jobs import job_of_kubernetes_group
+from dra_scheduling.jobs.kubernetes_trees import KubernetesTrees
 from dra_scheduling.jobs.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.membership import (
     Grouping,
@@ -26,7 +27,12 @@ from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import (
+    CompositePodGroup,
+    KubernetesGroup,
+    KubernetesPodGroup,
+    KubernetesWorkload,
+)
 from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import MetadataObject, OwnerObject
@@ -50,7 +56,8 @@ class JobIndex:
         self._grouping = grouping
         self._owners = OwnerIndex()
         self._has_queues = False
-        self.groups: dict[JobKey, PodGroup | KubernetesPodGroup] = {}
+        self.groups: dict[JobKey, PodGroup | KubernetesGroup] = {}
+        self.kubernetes = KubernetesTrees()
         self._placements = placements
         self.topologies: dict[str, Topology] = {}
         self.priority_classes: dict[str, PriorityClass] = {}
@@ -144,7 +151,9 @@ class JobIndex:
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
+        self.kubernetes.set_pod(pod.key, pod.spec.scheduling_group.pod_group_name)
         membership = membership_of(pod, self._owners.apply_pod(pod), self._grouping)
+        membership = membership and self.kubernetes.in_tree(membership)
         if self._memberships and self._memberships.get(pod.key) != membership:
             self._leave(pod.key)
         if membership is not None:
@@ -157,6 +166,7 @@ class JobIndex:
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
         self._owners.remove_pod(key)
+        self.kubernetes.set_pod(key, "")
         self._leave(key)
 
     def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> None:
@@ -183,10 +193,13 @@ class JobIndex:
         match value:
             case PodGroup() if is_relay(meta):
                 self._regroup(self._pods(self._owners.set_relay(value.key, meta)))
-            case PodGroup() | KubernetesPodGroup():
-                job = job_of_group(value) if isinstance(value, PodGroup) else job_of_kubernetes_group(value)
-                self.groups[job.key] = value
-                self.set_job(job.key, job)
+            case PodGroup():
+                self.groups[JobKey(*value.key)] = value
+                self.set_job(JobKey(*value.key), job_of_group(value))
+            case KubernetesPodGroup() | CompositePodGroup():
+                self._set_kubernetes_group(JobKey(meta.namespace, meta.name, KIND_NAMES[type(value)]), value)
+            case KubernetesWorkload():
+                self._describe(self.kubernetes.set_workload(ObjectKey(meta.namespace, meta.name), meta))
             case Topology():
                 self.topologies[meta.name] = value
                 self._topology_changed(meta.name)
@@ -207,12 +220,28 @@ class JobIndex:
         elif kind is PriorityClass:
             self.priority_classes.pop(key.name, None)
             self._class_changed(key.name)
+        elif kind is KubernetesWorkload:
+            self._describe(self.kubernetes.set_workload(key, None))
+        elif kind is PodGroup:
+            self._regroup(self._pods(self._owners.set_relay(key, None)))
+            self.groups.pop(JobKey(*key), None)
+            self.set_job(JobKey(*key), None)
         else:
-            name = JobKey(key.namespace, key.name, KIND_NAMES[kind])
-            self._regroup(self._pods(self._owners.set_relay(key, None) if kind is PodGroup else ()))
-            self.groups.pop(name, None)
-            self.set_job(name, None)
+            self._set_kubernetes_group(JobKey(*key, KIND_NAMES[kind]), None)
         return ClusterEvent.NOTHING
+
+    def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
+        exchange(self.groups, key, group)
+        before = self.kubernetes.root_of(key)
+        if self.kubernetes.set_group(key, group):
+            self._describe((key, before))
+            moved = self._members.get(before, ()) if key.kind == COMPOSITE_GROUP else ()
+            self._regroup(self._pods({*moved, *self.kubernetes.pods.get(key, ())}))
+
+    def _describe(self, groups: Iterable[JobKey]) -> None:
+        for key in sorted({one for group in groups for one in (group, self.kubernetes.root_of(group))}):
+            self._touch(key)
+            self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
         return lone_job(pod, self._owners.lineage(pod), self.priority_classes if self._has_queues else {})

@@ -1,20 +1,21 @@
 """Reads Kubernetes' own PodGroups into jobs."""
 
-from dra_scheduling.jobs.job import KUBERNETES_GROUP, DisruptionMode, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.kai_groups import invalid_group
 from dra_scheduling.jobs.owner_terms import OwnerTerms
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesPodGroupSpec
+from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesGroup
 from dra_scheduling.model.podgroups import TopologyConstraint
 
 NEVER_STALE = -1.0
 
 
-def job_of_kubernetes_group(group: KubernetesPodGroup) -> Job:
-    """Return the job that the group describes. Its queue is empty unless the group has a label for it."""
+def job_of_kubernetes_group(group: KubernetesGroup, workload: OwnerTerms) -> Job:
+    """Return the job that the group is without its relatives. Its queue is empty unless a label names it."""
     meta, spec = group.metadata, group.spec
-    key, terms = JobKey(meta.namespace, meta.name, KUBERNETES_GROUP), OwnerTerms.of(meta)
-    gang, mode, problem = spec.scheduling_policy.gang, spec.disruption_mode, _problem(spec)
+    key, terms = JobKey(meta.namespace, meta.name, KIND_NAMES[type(group)]), OwnerTerms.of(meta).below(workload)
+    mode, problem = spec.disruption_mode, _problem(group)
     is_whole = mode == "PodGroup" if isinstance(mode, str) else mode.all is not None
     level = next((one.key for one in spec.scheduling_constraints.topology), "")
     return Job(
@@ -27,7 +28,7 @@ def job_of_kubernetes_group(group: KubernetesPodGroup) -> Job:
         preemptibility=terms.preemptibility,
         preemption_policy=spec.preemption_policy,
         root=MemberGroup(
-            minimum=gang.min_count if gang else 1, constraint=TopologyConstraint(required_topology_level=level)
+            minimum=_minimum(group), is_whole=is_whole, constraint=TopologyConstraint(required_topology_level=level)
         ),
         disruption=DisruptionMode.ALL if is_whole else DisruptionMode.SINGLE,
         claims=spec.resource_claims,
@@ -38,14 +39,19 @@ def job_of_kubernetes_group(group: KubernetesPodGroup) -> Job:
     )
 
 
-def _problem(spec: KubernetesPodGroupSpec) -> str:
-    policy = spec.scheduling_policy
+def _minimum(group: KubernetesGroup) -> int:
+    gang = group.spec.scheduling_policy.gang
+    if gang is None:
+        return 1
+    return gang.min_group_count if isinstance(group, CompositePodGroup) else gang.min_count
+
+
+def _problem(group: KubernetesGroup) -> str:
+    spec, policy = group.spec, group.spec.scheduling_policy
     if (policy.basic is None) == (policy.gang is None):
         return "schedulingPolicy must be either basic or gang"
-    if policy.gang is not None and policy.gang.min_count < 1:
-        return "minCount must be at least 1"
+    if _minimum(group) < 1:
+        return f"{'minGroupCount' if isinstance(group, CompositePodGroup) else 'minCount'} must be at least 1"
     if len(spec.scheduling_constraints.topology) > 1:
         return "only one topology key is supported"
-    if spec.parent_composite_pod_group_name:
-        return "CompositePodGroups are not supported; use the subgroups of a PodGroup of scheduling.run.ai"
     return ""

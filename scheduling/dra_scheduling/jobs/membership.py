@@ -25,6 +25,7 @@ from dra_scheduling.model.pods import Pod, Rank
 LONGEST_OWNER_NAME = 200
 """This leaves room for a UID and an index within the 253 characters of a name."""
 LEADER, WORKERS = "leader", "workers"
+NOT_CREATED = "PodGroupNotCreated"
 LAST_TASK = 10**18
 _TASK_PRIORITY = re.compile(r"[0-9]{1,17}")
 _NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
@@ -178,4 +179,4 @@ def missing_group(membership: Membership) -> Refusal:
         message += f" yet; if this lasts, check that the role podgroups runs, and the events of {owner}"
     elif key.kind == KUBERNETES_GROUP:
         message += f" in a supported version ({', '.join(SCHEDULED_CONDITIONS)})"
-    return Refusal(reason="PodGroupNotCreated", message=message, wake=ClusterEvent.POD)
+    return Refusal(reason=NOT_CREATED, message=message, wake=ClusterEvent.POD)

@@ -13,7 +13,7 @@ from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.namespaces import Namespace
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
@@ -65,7 +65,7 @@ KubernetesObject = (
 
 SCHEDULER, BINDER, NODECLAIMS, KWOK, PODGROUPS = "scheduler", "binder", "nodeclaims", "kwok", "podgroups"
 """The roles of the operator."""
-_API_NAMES: Mapping[type, str] = {BatchJob: "Job", KubernetesPodGroup: "PodGroup"}
+_API_NAMES: Mapping[type, str] = {BatchJob: "Job", KubernetesPodGroup: "PodGroup", KubernetesWorkload: "Workload"}
 
 
 class ApiKind(Value, frozen=True, kw_only=True):
@@ -116,6 +116,7 @@ def _kind(
 
 
 NODE_ROLES = (SCHEDULER, BINDER, NODECLAIMS, KWOK)
+GROUP_APIS = "scheduling.k8s.io/v1beta1,v1alpha3,v1alpha2"
 GROUPERS = (SCHEDULER, PODGROUPS)
 PLANNERS = (SCHEDULER, NODECLAIMS, KWOK)
 
@@ -143,7 +144,9 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(PriorityClass, "scheduling.k8s.io/v1", "priorityclasses", (SCHEDULER,)),
     _kind(Topology, "kai.scheduler/v1alpha1", "topologies", (SCHEDULER,), "optional"),
     _kind(PodGroup, "scheduling.run.ai/v2alpha2", "podgroups", GROUPERS, "optional namespaced"),
-    _kind(KubernetesPodGroup, "scheduling.k8s.io/v1beta1,v1alpha2", "podgroups", (SCHEDULER,), "optional namespaced"),
+    _kind(KubernetesWorkload, GROUP_APIS, "workloads", (SCHEDULER,), "optional namespaced"),
+    _kind(CompositePodGroup, "scheduling.k8s.io/v1alpha3", "compositepodgroups", (SCHEDULER,), "optional namespaced"),
+    _kind(KubernetesPodGroup, GROUP_APIS, "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(Queue, "scheduling.run.ai/v2", "queues", (SCHEDULER,), "optional"),
     _kind(QueueUsage, "dra-scheduler.dev/v1alpha1", "queueusages", (SCHEDULER,), "optional"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),

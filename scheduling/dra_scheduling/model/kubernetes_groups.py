@@ -1,13 +1,14 @@
-"""Kubernetes' own PodGroup (scheduling.k8s.io): v1alpha2 of 1.36 and v1beta1 of 1.37 in one model.
-
-A Workload is only the template of PodGroups. Like kube-scheduler, we do not read it.
-"""
+"""Kubernetes' own PodGroup, CompositePodGroup and Workload (scheduling.k8s.io), each in one model for all versions."""
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.pods import PodResourceClaim, PodResourceClaimStatus
 
-SCHEDULED_CONDITIONS = {"v1beta1": "PodGroupInitiallyScheduled", "v1alpha2": "PodGroupScheduled"}
+SCHEDULED_CONDITIONS = {
+    "v1beta1": "PodGroupInitiallyScheduled",
+    "v1alpha3": "PodGroupInitiallyScheduled",
+    "v1alpha2": "PodGroupScheduled",
+}
 """The type of the scheduler's condition, by API version."""
 
 
@@ -16,9 +17,10 @@ class UnionMember(Value, frozen=True):
 
 
 class GangPolicy(Value, frozen=True):
-    """No pod starts unless `min_count` can."""
+    """No pod starts unless `min_count` can; in a CompositePodGroup, unless `min_group_count` children can."""
 
     min_count: int = 0
+    min_group_count: int = 0
 
 
 class GroupPolicy(Value, frozen=True):
@@ -47,6 +49,18 @@ class GroupDisruption(Value, frozen=True):
     all: UnionMember | None = None
 
 
+class WorkloadReference(Value, frozen=True):
+    """The Workload from whose template a group was made."""
+
+    workload_name: str = ""
+
+
+class TemplateReference(Value, frozen=True):
+    """Where v1alpha2 has that reference."""
+
+    workload: WorkloadReference = WorkloadReference()
+
+
 class KubernetesPodGroupSpec(Value, frozen=True):
     """In v1alpha2, `disruption_mode` is the text Pod or PodGroup."""
 
@@ -58,6 +72,13 @@ class KubernetesPodGroupSpec(Value, frozen=True):
     priority: int | None = None
     preemption_policy: str = ""
     parent_composite_pod_group_name: str = ""
+    workload_ref: WorkloadReference = WorkloadReference()
+    pod_group_template_ref: TemplateReference = TemplateReference()
+
+    @property
+    def workload_name(self) -> str:
+        """The name of the group's Workload, empty if it has none."""
+        return self.workload_ref.workload_name or self.pod_group_template_ref.workload.workload_name
 
 
 class KubernetesPodGroupStatus(Value, frozen=True):
@@ -73,3 +94,20 @@ class KubernetesPodGroup(Value, frozen=True):
     metadata: ObjectMeta
     spec: KubernetesPodGroupSpec = KubernetesPodGroupSpec()
     status: KubernetesPodGroupStatus = KubernetesPodGroupStatus()
+
+
+class CompositePodGroup(Value, frozen=True):
+    """The parent of PodGroups and of other CompositePodGroups."""
+
+    metadata: ObjectMeta
+    spec: KubernetesPodGroupSpec = KubernetesPodGroupSpec()
+    status: KubernetesPodGroupStatus = KubernetesPodGroupStatus()
+
+
+class KubernetesWorkload(Value, frozen=True):
+    """Only its labels and annotations are read: controllers copy its templates into the groups."""
+
+    metadata: ObjectMeta
+
+
+KubernetesGroup = KubernetesPodGroup | CompositePodGroup

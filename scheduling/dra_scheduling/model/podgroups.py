@@ -3,7 +3,7 @@
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import KubernetesGroup, KubernetesWorkload
 from dra_scheduling.model.workloads import MetadataObject
 from kube_cel.quantity import Quantity
 
@@ -164,4 +164,4 @@ class PriorityClass(Value, frozen=True):
     preemption_policy: str = ""
 
 
-JobObject = PodGroup | KubernetesPodGroup | Topology | PriorityClass | MetadataObject
+JobObject = PodGroup | KubernetesGroup | KubernetesWorkload | Topology | PriorityClass | MetadataObject

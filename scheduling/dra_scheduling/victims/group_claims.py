@@ -40,5 +40,10 @@ def idle_claims_in_the_way(cluster: Cluster, preemptor: Preemptor) -> tuple[str,
 
 
 def _is_idle(cluster: Cluster, claim: ResourceClaim, own: JobKey) -> bool:
-    job = cluster.jobs.get(JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP))
-    return job is not None and job.key != own and not cluster.jobs.places(job)
+    jobs, at, key = (
+        cluster.jobs,
+        cluster.placements,
+        JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP),
+    )
+    pods = (pod for pod in map(at.pods.get, jobs.kubernetes.pods.get(key, ())) if pod and not pod.metadata.is_deleting)
+    return key in jobs.groups and not any(at.is_committed(pod.key) or jobs.job_of(pod).key == own for pod in pods)

@@ -12,7 +12,7 @@ from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD, Job
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -56,7 +56,7 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     def never_preempts(self) -> bool:
         """Whether the job or a pod has the policy Never. Only a PodGroup of Kubernetes overrides that of its pods."""
         job = self.job
-        if job.key.kind == KUBERNETES_GROUP and job.preemption_policy:
+        if job.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP} and job.preemption_policy:
             return job.preemption_policy == NEVER
         return job.preemption_policy == NEVER or any(pod.spec.preemption_policy == NEVER for pod in self.pods)
 

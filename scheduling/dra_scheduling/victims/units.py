@@ -1,6 +1,6 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -94,7 +94,9 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
     groups: dict[tuple[JobKey, Tier], list[Occupant]] = {}
     for one, tier in candidates:
         is_single = (
-            one.job.disruption is DisruptionMode.SINGLE if tier.state is OccupantState.RUNNING else not one.job.is_gang
+            one.job.disruption is DisruptionMode.SINGLE and not one.leaf
+            if tier.state is OccupantState.RUNNING
+            else not one.job.is_gang
         )
         if tier == FREE or not one.is_grouped or is_single:
             units.append(Unit((one,), tier))
@@ -113,6 +115,9 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         yield Unit(_in_order(one for one in members if one.standing.state is OccupantState.NOMINATED), tier)
         return
     leaves = occupants.groups[job.key]
+    if job.disruption is DisruptionMode.SINGLE and tier.state is OccupantState.RUNNING:
+        yield from _units_of_tree(job.root, leaves, set(candidates), tier)
+        return
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
     has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(candidates[0])
     for one in reversed(_in_order(candidates)) if has_surplus and job.root.is_satisfied(counts) else ():
@@ -126,6 +131,20 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         yield Unit(_in_order(together), tier, is_surplus=True)
     if not gone.issuperset(candidates):
         yield Unit(_in_order(one for pods in leaves.values() for one in pods), tier)
+
+
+def _units_of_tree(
+    group: MemberGroup, leaves: Mapping[str, Iterable[Occupant]], candidates: set[Occupant], tier: Tier
+) -> Iterator[Unit]:
+    """Yield each candidate with all pods below its highest ancestor that goes as a whole, else alone."""
+    if group.is_whole:
+        pods = [one for leaf in group.leaves() for one in leaves.get(leaf.name, ())]
+        if not candidates.isdisjoint(pods):
+            yield Unit(_in_order(pods), tier)
+        return
+    yield from (Unit((one,), tier) for one in candidates.intersection(leaves.get(group.name, ())))
+    for child in group.children:
+        yield from _units_of_tree(child, leaves, candidates, tier)
 
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:

@@ -10,7 +10,7 @@ from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
@@ -25,7 +25,11 @@ T = TypeVar("T", bound=Value)
 
 KINDS: Mapping[tuple[str, str], type[KubernetesObject]] = {
     (kind.api_versions[0], kind.name): kind.model for kind in REGISTRY
-} | {(api, "PodGroup"): KubernetesPodGroup for api in KIND_OF[KubernetesPodGroup].api_versions}
+} | {
+    (api, one.name): one.model
+    for one in (KIND_OF[KubernetesPodGroup], KIND_OF[KubernetesWorkload])
+    for api in one.api_versions
+}
 STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim})
 """Kinds that are read in full, so that a field that is not read is none."""
 LEFT_TO_OTHERS = frozenset({"metadata", "status"})

@@ -10,7 +10,7 @@ from dra_scheduling.jobs.job import POD_GROUP, Job, JobKey
 from dra_scheduling.jobs.membership import GroupSource
 from dra_scheduling.jobs.staleness import progress
 from dra_scheduling.model.kinds import KIND_NAMES
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import KubernetesGroup
 from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, JobObject, PodGroup, Topology, TopologyConstraint
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import OwnerObject
@@ -44,7 +44,7 @@ class GroupChecks:
         if isinstance(value, Topology):
             for number, level in enumerate(value.spec.levels):
                 yield from self._label_remarks([level.node_label], f"$.spec.levels[{number}].nodeLabel")
-        elif isinstance(value, PodGroup | KubernetesPodGroup):
+        elif isinstance(value, PodGroup | KubernetesGroup):
             if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
             job = self._jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
@@ -104,9 +104,9 @@ class GroupChecks:
                 yield warning(path, f"{share} lack the label {label} and are in no domain: {in_short(without, SHOWN)}")
 
 
-def _constraints(group: PodGroup | KubernetesPodGroup, job: Job) -> dict[TopologyConstraint, str]:
+def _constraints(group: PodGroup | KubernetesGroup, job: Job) -> dict[TopologyConstraint, str]:
     """Return each constraint of the group once, with a path at which it is written."""
-    if isinstance(group, KubernetesPodGroup):
+    if isinstance(group, KubernetesGroup):
         found = {job.root.constraint: "$.spec.schedulingConstraints"}
     else:
         found = {job.root.constraint: "$.spec.topologyConstraint"}

@@ -5,7 +5,7 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, in_queues
+from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME, gpu_manifests, in_queues
 from dra_builders.shorthand import Json
 from dra_cases.command import dra
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpu_resource, gpus, objects, objects_of
@@ -117,14 +117,14 @@ def test_what_a_victim_hands_over_within_its_queue_counts_once() -> None:
 def test_the_claim_of_a_group_is_requested_once_before_it_exists() -> None:
     spec = {"spec": {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": "a"}}]}}}
     template = {"apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaimTemplate", "spec": spec}
-    member = {"group": "g", "count": 3, "spec": {"resourceClaims": [{"name": "c", "resourceClaimTemplateName": "t"}]}}
+    claims = {"resourceClaims": [{"name": "c", "resourceClaimTemplateName": "t"}]}
+    member = {"group": "g", "in": "shared", "count": 3, "spec": claims}
     cluster = cluster_of(in_queues({"groups": {"g": {"min": 3, "queue": "other"}}, "pods": {"p": member}}))
     assert gpus(cluster.charges.requested("other")) == 0
     cluster.add(objects={"t": {**template, "metadata": {"name": "t", "namespace": "default"}}})
     assert gpus(cluster.charges.requested("other")) == 3
-    (job,) = cluster.jobs
 
-    cluster.jobs.set_job(job.key, replace(job, claims=cluster.named("p-00").spec.resource_claims))
+    cluster.add(objects={"shared": next(gpu_manifests({"native": {"shared": claims}}))})
 
     assert gpus(cluster.charges.requested("other")) == gpus(cluster.charges.demand(cluster.pending())) == 1
 

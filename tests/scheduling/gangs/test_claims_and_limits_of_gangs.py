@@ -9,9 +9,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_cases.recount import assert_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
 from dra_scheduling.model.bindrequests import GroupClaims
-from dra_scheduling.model.pods import PodResourceClaim
 from dra_scheduling.state.assignments import Assignment
 
 FABRIC = {"slices": [{"devices": ["d0", "d1"]}]}
@@ -26,11 +24,12 @@ def results(cluster: Cluster) -> list[object]:
 def with_group_claim(pods: int, entry: str) -> Cluster:
     (claim,) = manifests({"claims": {"g-link": ["r"]}})
     claim["metadata"]["ownerReferences"] = [{"kind": "PodGroup", "name": "g", "uid": "uid-g", "controller": True}]
-    users = members({"count": pods, "made": {entry: {"resourceClaimName": "g-link"}}})
-    cluster = cluster_of(racks("0 0 0 0 0"), FABRIC, {"objects": {"claim": claim}, "pods": {"p": users}})
-    key, link = JobKey("default", "g"), PodResourceClaim("link", resource_claim_template_name="t")
-    cluster.jobs.set_job(key, Job(key=key, uid="uid-g", root=MemberGroup(minimum=pods), claims=(link,)))
-    return cluster
+    users = {"count": pods, "cpu": 0, "in": "g", "made": {entry: {"resourceClaimName": "g-link"}}}
+    link = {"name": "link", "resourceClaimTemplateName": "t"}
+    spec = {"schedulingPolicy": {"gang": {"minCount": pods}}, "resourceClaims": [link]}
+    metadata = {"name": "g", "namespace": "default", "uid": "uid-g"}
+    group = {"apiVersion": "scheduling.k8s.io/v1beta1", "kind": "PodGroup", "metadata": metadata, "spec": spec}
+    return cluster_of(racks("0 0 0 0 0"), FABRIC, {"objects": {"claim": claim, "g": group}, "pods": {"p": users}})
 
 
 @pytest.mark.parametrize("pods", [1, 3, 257])

@@ -168,9 +168,40 @@ def test_both_versions_of_kubernetes_give_one_form(version: str, mode: object, e
     assert (job.disruption, job.priority, job.queue) == (expected, 9, "q")
 
 
-@pytest.mark.parametrize("spec", [{"schedulingPolicy": {"future": {}}}, {"parentCompositePodGroupName": "c"}])
+@pytest.mark.parametrize("spec", [{"schedulingPolicy": {"future": {}}}, {"schedulingPolicy": {"gang": {}}}])
 def test_a_group_of_kubernetes_that_cannot_be_honoured_holds_its_pods(spec: Json) -> None:
     assert "is invalid" in fault_in(cluster_with(kubernetes_group("v1beta1", **spec), owned("Pod", spec=IN_GROUP)))
+
+
+@pytest.mark.parametrize(
+    ("version", "spec"),
+    [
+        ("v1beta1", {"workloadRef": {"workloadName": "x"}}),
+        ("v1alpha2", {"podGroupTemplateRef": {"workload": {"workloadName": "x"}}}),
+    ],
+)
+def test_a_group_is_in_the_queue_of_its_workload(version: str, spec: Json) -> None:
+    workload = owned("Workload", labels={"kai.scheduler/queue": "q"})
+    for order in permutations([workload, kubernetes_group(version, **spec), owned("Pod", spec=IN_GROUP)]):
+        cluster = cluster_with(*order)
+        assert job_in(cluster).queue == "q"
+        cluster.remove(type(workload), key_of(workload))
+        assert job_in(cluster).queue == "default-queue"
+
+
+@pytest.mark.parametrize("top", ["", "b"], ids=["tree", "cycle"])
+def test_a_tree_depends_on_its_groups_and_not_on_their_history(top: str) -> None:
+    basic: Json = {"schedulingPolicy": {"basic": {}}}
+    pod, groups = owned("Pod", spec=IN_GROUP), [kubernetes_group("v1beta1", parentCompositePodGroupName="b")]
+    for name, parent in (("a", top), ("b", "a")):
+        groups.append(owned("CompositePodGroup", name=name, spec=basic | {"parentCompositePodGroupName": parent}))
+    for order in permutations(groups):
+        cluster = cluster_with(pod, *order)
+        assert job_in(cluster).key.name == "a"
+        for index, gone in enumerate(order, 1):
+            cluster.remove(type(gone), key_of(gone))
+            fresh = cluster_with(*order[index:], pod)
+            assert (job_in(cluster), set(cluster.jobs)) == (job_in(fresh), set(fresh.jobs))
 
 
 def test_an_unknown_version_is_refused_by_name() -> None:

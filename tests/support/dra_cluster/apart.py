@@ -29,6 +29,7 @@ SINCE_1_37 = dict.fromkeys(
 )
 # Where Kubernetes 1.36 keeps DeviceTaintRules.
 FLAGS = ("--runtime-config=resource.k8s.io/v1beta2=true",)
+COMPOSITE_API = "scheduling.k8s.io/v1alpha3"
 GROUP_GATES = dict.fromkeys(("GenericWorkload", "TopologyAwareWorkloadScheduling", "DRAWorkloadResourceClaims"), True)
 
 
@@ -74,9 +75,10 @@ def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Apart]
 def apart() -> Iterator[Apart]:
     try:
         gates = GATES if chosen_module().version.startswith("v1.36.") else GATES | SINCE_1_37
-        plane = ControlPlane(
-            feature_gates=gates | GROUP_GATES, apiserver_flags=(*FLAGS, f"--runtime-config={group_api()}=true")
-        )
+        composite = {} if gates is GATES else {"CompositePodGroup": True}
+        apis = (group_api(), COMPOSITE_API) if composite else (group_api(),)
+        flags = (*FLAGS, *(f"--runtime-config={one}=true" for one in apis))
+        plane = ControlPlane(feature_gates=gates | GROUP_GATES | composite, apiserver_flags=flags)
     except ControlPlaneError as error:
         pytest.fail(str(error), pytrace=False)
     with set_apart(plane, gates) as ready:

@@ -9,8 +9,8 @@ from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.group_reports import DISRUPTION_TARGET, GroupReport, group_report
-from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, JobKey
+from dra_scheduling.cycle.group_reports import DISRUPTION_TARGET, GroupReport, child_reports, group_report
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, DisruptionMode, JobKey
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.assignments import Assignment
@@ -62,10 +62,17 @@ class GroupSampler:
             changed = sorted(self._changed)
             self._changed.clear()
             try:
-                self._deliver([(key, self._report(key)) for key in changed])
+                self._deliver(self._reports(changed))
             except Exception as error:  # noqa: BLE001  scheduling goes on without a report
                 _log.error("the state of the groups could not be read", exc_info=error)
         return self._due if self._changed else math.inf
+
+    def _reports(self, changed: Sequence[JobKey]) -> list[tuple[JobKey, GroupReport | None]]:
+        reports = {key: self._report(key) for key in changed}
+        for key in changed:
+            if key.kind == COMPOSITE_GROUP and reports[key] and (job := self._cluster.jobs.get(key)):
+                reports |= {one.key: one for one in child_reports(self._cluster, job, self._refusals.get(key, {}))}
+        return list(reports.items())
 
     def _report(self, key: JobKey) -> GroupReport | None:
         cluster, refusals, victim = self._cluster, self._pending_refusals(key), self._victims.pop(key, "")

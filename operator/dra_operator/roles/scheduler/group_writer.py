@@ -13,10 +13,11 @@ from dra_operator.api.events import EventMessage, EventType, Regarding
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.metrics import EVICTIONS
 from dra_operator.roles.scheduler.queue_writer import WRITE_PAUSE
+from dra_operator.roles.scheduler.unread_groups import UnreadGroups
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.decisions import PodCondition, StaleGang
 from dra_scheduling.cycle.group_reports import (
     INCOMPLETE,
     PASSING_REASONS,
@@ -25,11 +26,15 @@ from dra_scheduling.cycle.group_reports import (
     kubernetes_conditions,
     pod_group_status,
 )
-from dra_scheduling.jobs.job import POD_GROUP, JobKey
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.kubernetes_groups import (
+    CompositePodGroup,
+    KubernetesGroup,
+    KubernetesPodGroup,
+)
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import key_of, write, write_value
@@ -39,7 +44,7 @@ PASSING_SECONDS = 5.0
 REWRITE_SECONDS = 10.0
 """New figures under the same reason wait this long."""
 EVICTORS = 4
-Group = PodGroup | KubernetesPodGroup
+Group = PodGroup | KubernetesGroup
 
 
 class GroupWriter:
@@ -56,6 +61,7 @@ class GroupWriter:
     ) -> None:
         self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
         self._served = {one.kind: one for one in served}
+        self._unread = UnreadGroups(api, may_write)
         self._reports: dict[JobKey, GroupReport] = {}
         self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
         self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
@@ -63,7 +69,11 @@ class GroupWriter:
 
     def jobs(self) -> list[Coroutine[None, None, None]]:
         """Return what is to run until it is cancelled."""
-        return [self._outdated.work(self._write), *(self._evictions.work(self._evict) for _ in range(EVICTORS))]
+        return [
+            self._unread.run(),
+            self._outdated.work(self._write),
+            *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
+        ]
 
     def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
         """Take the latest reports; None forgets a group."""
@@ -75,6 +85,11 @@ class GroupWriter:
                 self._reports[key] = report
                 if report != before:
                     self._outdated.add_in(key, _patience(before, report))
+
+    def refused(self, conditions: Iterable[PodCondition]) -> None:
+        """Take note of pods that wait, for the sake of groups that no watch shows."""
+        if KubernetesPodGroup not in self._served:
+            self._unread.decided(conditions)
 
     def take_over(self) -> None:
         """Write what the last leader has left unwritten, once this one has had time to decide."""
@@ -90,6 +105,8 @@ class GroupWriter:
 
     def _group(self, key: JobKey) -> Group | None:
         name = ObjectKey(key.namespace, key.name)
+        if key.kind == COMPOSITE_GROUP:
+            return self._cache.get(CompositePodGroup, name)
         return self._cache.get(PodGroup, name) if key.kind == POD_GROUP else self._cache.get(KubernetesPodGroup, name)
 
     async def _write(self, key: JobKey) -> None:

@@ -1,0 +1,34 @@
+"""A server that has Kubernetes' PodGroups only in a version of the future."""
+
+import asyncio
+
+from dra_cases.gpu_clusters import objects_of
+from dra_operating.api import ApiInMemory
+from dra_operator.roles.scheduler.group_writer import GroupWriter
+from dra_operator.roles.scheduler.unread_groups import CONDITION, MESSAGE
+from dra_operator.watch.cache import Cache
+from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
+from dra_scheduling.cycle.scheduler import Scheduler
+
+GROUPS = "/apis/scheduling.k8s.io/v9/namespaces/default/podgroups"
+
+
+async def test_a_group_says_so_unless_it_is_scheduled_or_says_so_already() -> None:
+    api, loop = ApiInMemory(), Scheduler()
+    api.put("/apis/scheduling.k8s.io", {"metadata": {}, "versions": [{"version": "v1"}, {"version": "v9"}]})
+    for name, said in {"b": {"status": "True"}, "c": {"message": MESSAGE}, "d": {}}.items():
+        api.put(f"{GROUPS}/{name}", {"metadata": {}, "status": {"conditions": [{"type": CONDITION, **said}]}})
+    for value in objects_of({"pods": {name: {"in": name} for name in "abcd"}}):
+        loop.observe(ObjectChanged(value), 0)
+    loop.observe(LeadershipChanged(is_leading=True), 0)
+    writer = GroupWriter(api, Cache(), print, served=(), may_write=lambda: True)
+    tasks = list(map(asyncio.create_task, writer.jobs()))
+
+    writer.refused(loop.decide(10).conditions)
+    async with asyncio.timeout(60):
+        while MESSAGE not in str(api.objects[f"{GROUPS}/d"]):  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
+
+    for task in tasks:
+        task.cancel()
+    assert [path for verb, path, _ in api.calls if verb != "get"] == [f"{GROUPS}/d/status"]
