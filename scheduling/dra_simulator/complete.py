@@ -43,7 +43,7 @@ from dra_simulator.gang_controllers import add_workload, is_custom_workload
 from dra_simulator.identity import Names, uid_of, with_uid
 from dra_simulator.load import Loaded, Manifest
 from dra_simulator.operators.child_manifests import UnknownPodsError
-from dra_simulator.operators.played_operators import PlayedOperators
+from dra_simulator.operators.played_operators import PlayedOperators, with_pod_group
 from dra_simulator.problems import InputProblem
 from dra_simulator.replicas import PodMaker, Workload, workload_of
 from dra_simulator.schema import fields_that_do_not_exist
@@ -233,6 +233,9 @@ class _Reader:
         if faults and self._kept is Kept.STORABLE:
             return
         self.values.append(with_default_mode(value) if self._kept is Kept.STORABLE else value)
+        raw, group = with_pod_group(raw) if isinstance(value, BatchJob) else (raw, None)
+        if group is not None:
+            self.take(Manifest(file=file, raw=group))
         if isinstance(value, CONTROLLERS) and (workload := workload_of(raw)) is not None:
             self.workloads.append(workload)
 

@@ -3,12 +3,14 @@
 from collections.abc import Callable, Iterator, Mapping
 
 from dra_scheduling.jobs.owner_kinds import group_and_kind
-from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.base import OwnerReference, Value
+from dra_scheduling.model.kubernetes_groups import GroupPolicy
+from dra_scheduling.model.pods import PodSpec
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.wire import InvalidObjectError, read_as
 from dra_simulator.load import Manifest
 from dra_simulator.operators.argo_workflows import of_workflow
-from dra_simulator.operators.child_manifests import Raw, Runtimes, UnknownPodsError
+from dra_simulator.operators.child_manifests import Raw, Runtimes, UnknownPodsError, child_of, overlaid
 from dra_simulator.operators.serving import of_inference_service, of_knative_service
 from dra_simulator.operators.train_jobs import of_train_job
 
@@ -50,6 +52,38 @@ class PlayedOperators:
         if raw["metadata"].get("uid"):
             raise UnknownPodsError("that a cluster runs already")
         return [Manifest(file=workload.file, raw=one) for one in OPERATORS[_kind_of(raw)](raw, self._runtimes)]
+
+
+class _JobScheduling(Value, frozen=True):
+    scheduling_policy: GroupPolicy = GroupPolicy()
+
+
+class _JobPods(Value, frozen=True):
+    spec: PodSpec = PodSpec()
+
+
+class _JobSpec(Value, frozen=True):
+    scheduling: _JobScheduling
+    parallelism: int = 1
+    template: _JobPods = _JobPods()
+
+
+class _Job(Value, frozen=True):
+    spec: _JobSpec
+
+
+def with_pod_group(job: Raw) -> tuple[Raw, Raw | None]:
+    """Return a new Job as its pods see it, and the PodGroup for its `spec.scheduling`. Raises `InvalidObjectError`."""
+    if job["metadata"].get("uid") or not isinstance(job.get("spec"), Mapping) or not job["spec"].get("scheduling"):
+        return job, None
+    spec, name = read_as(_Job, job).spec, f"{job['metadata']['name']}-job"
+    if spec.template.spec.scheduling_group.pod_group_name:
+        return job, None
+    is_gang = spec.scheduling.scheduling_policy.gang is not None
+    policy = {"gang": {"minCount": max(spec.parallelism, 1)}} if is_gang else {"basic": {}}
+    layers = {"spec": {"schedulingPolicy": policy}}, {"spec": job["spec"]["scheduling"]}
+    joined = overlaid(job, {"spec": {"template": {"spec": {"schedulingGroup": {"podGroupName": name}}}}})
+    return joined, child_of(job, "scheduling.k8s.io/v1beta1", "PodGroup", name, *layers)
 
 
 def _kind_of(raw: Raw) -> tuple[str, str]:

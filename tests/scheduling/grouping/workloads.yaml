@@ -10,6 +10,11 @@ an annotated Job:
   groups: [3/4]
   has: {queue: q, priorityClassName: train, preemptibility: non-preemptible, preemptionDelay: 5m, stalenessGracePeriod: 9s}
 a constraint alone is written: {of: *job, notes: {topology-required-placement: rack}, spec: *four, groups: [1/4@rack]}
+a Job that asks Kubernetes for a gang: {of: *job, spec: {<<: *four, scheduling: {schedulingPolicy: {gang: {}}}}, groups: [4]}
+and for a smaller one in a rack:
+  of: *job
+  spec: {<<: *four, scheduling: {schedulingPolicy: {gang: {minCount: 2}}, schedulingConstraints: {topology: [{key: rack}]}}}
+  groups: [2/4@rack]
 an owner can opt out: {of: *job, notes: {batch-min-member: "3", skip-podgrouper: "true"}, spec: *four, groups: []}
 a minimum that is no number: {of: *job, notes: {batch-min-member: "-2"}, spec: *four, problem: must be a whole number}
 a delay that is no duration: {of: *job, notes: {batch-min-member: "2", preemption-delay: "5"}, spec: *four, problem: a duration}
