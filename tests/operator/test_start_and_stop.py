@@ -44,7 +44,8 @@ def test_a_process_watches_what_its_role_needs_and_nothing_else(replicas: Operat
     operator.run()
 
     watched = set(re.findall(r'dra_scheduler_watch_version\{resource="(\w+)"\}', operator.ask("/metrics")[1]))
-    wanted = {kind.plural for kind in REGISTRY if role in kind.roles}
+    behind_gates = {"workloads", "compositepodgroups"}
+    wanted = {kind.plural for kind in REGISTRY if role in kind.roles} - behind_gates
     # Kubernetes 1.36 does not serve taint rules.
     assert (watched - wanted, wanted - watched) in [(set(), set()), (set(), {"devicetaintrules"})]
     assert operator.terminate()[0] == 0
