@@ -60,7 +60,7 @@ def parser(program: str) -> argparse.ArgumentParser:
     """Return the parser of the whole command line."""
     top = argparse.ArgumentParser(
         prog=program,
-        description="Plays the scheduler of dra-scheduler on files, checks DRA objects, and explains a live cluster.",
+        description="Simulates dra-scheduler on files, checks manifests, and inspects a live cluster.",
     )
     top.add_argument("--version", action=_Version, nargs=0, help="show the version and exit")
     commands = top.add_subparsers(dest="command", required=True, metavar="COMMAND")
@@ -74,8 +74,8 @@ def parser(program: str) -> argparse.ArgumentParser:
 def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     simulate = commands.add_parser(
         "simulate",
-        help="play the scheduler on files",
-        description="Plays the scheduler on Kubernetes objects, with no cluster, and shows what it would do.",
+        help="simulate scheduling on files",
+        description="Runs the scheduler on Kubernetes objects, with no cluster, and shows what it would do.",
         epilog=SIMULATE_EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -87,7 +87,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
     _add_now(simulate, "that of the dump, or else just after the last object was created")
     _add_scoring(simulate)
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
-    simulate.add_argument("--explain", metavar="POD", help="tell the whole story of one pod (NAME or NAMESPACE/NAME)")
+    simulate.add_argument("--explain", metavar="POD", help="explain the decision for one pod (NAME or NAMESPACE/NAME)")
     simulate.add_argument("--trace", metavar="FILE", help="write each step of the search to a file, as JSON lines")
     simulate.add_argument("--fail-on-pending", action="store_true", help="exit with 1 if a pod stays pending")
     simulate.add_argument(
@@ -101,7 +101,7 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
         metavar="NAME",
         action="append",
         default=[],
-        help="tell what would become of the pods of this node if it went away (may be repeated)",
+        help="show where the pods of this node would go if it were removed (may be repeated)",
     )
     add_eviction_flags(simulate)
     add_duration(simulate)
@@ -110,14 +110,15 @@ def _add_simulate(commands: "argparse._SubParsersAction[argparse.ArgumentParser]
 def _add_check(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
     check = commands.add_parser(
         "check",
-        help="say what is wrong or suspicious in manifests",
-        description="Says what is wrong or suspicious in DRA objects, storage, pods, NodePools, Queues and PodGroups.",
+        help="find errors and likely mistakes in manifests",
+        description="Finds errors and likely mistakes in DRA objects, storage, pods, NodePools, Queues and PodGroups.",
         epilog=CHECK_EXAMPLES,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     _add_input(check)
     _add_gates(check)
     add_gpu(check)
+    _add_scheduler_names(check)
 
 
 def _add_replay(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
@@ -133,11 +134,11 @@ def _add_replay(commands: "argparse._SubParsersAction[argparse.ArgumentParser]")
 
 
 def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -> None:
-    explain = commands.add_parser(
-        "explain", help="tell why a pod of the cluster waits, node by node", epilog=LIVE_EPILOG
-    )
+    explain = commands.add_parser("explain", help="explain why a pod is pending, node by node", epilog=LIVE_EPILOG)
     explain.add_argument("what", choices=["pod"], help="the kind of object")
     explain.add_argument("name", metavar="NAME", help="its name, or NAMESPACE/NAME")
+    _add_files(explain)
+    explain.set_defaults(now=None)
     _add_gates(explain)
     add_gpu(explain)
     add_eviction_flags(explain)
@@ -146,12 +147,14 @@ def _add_live(commands: "argparse._SubParsersAction[argparse.ArgumentParser]") -
     _add_topology_args(explain)
     devices = commands.add_parser("devices", help="list the cluster's devices and who has them", epilog=LIVE_EPILOG)
     claims = commands.add_parser("claims", help="list the cluster's claims and what they have", epilog=LIVE_EPILOG)
-    dump = commands.add_parser("dump", help="print everything a cycle sees, for dra simulate", epilog=LIVE_EPILOG)
+    dump = commands.add_parser(
+        "dump", help="print all objects that the scheduler reads, for dra simulate", epilog=LIVE_EPILOG
+    )
     queues, gangs = _add_queues(commands), _add_gangs(commands)
     nodeclaims = commands.add_parser(
-        "nodeclaims", help="list NodeClaims with what each waits for, or tell all about one", epilog=LIVE_EPILOG
+        "nodeclaims", help="list NodeClaims with what each waits for, or describe one", epilog=LIVE_EPILOG
     )
-    nodeclaims.add_argument("name", metavar="NAME", nargs="?", help="tell which of its instance types serve its pods")
+    nodeclaims.add_argument("name", metavar="NAME", nargs="?", help="show which of its instance types serve its pods")
     _add_files(nodeclaims)
     nodeclaims.add_argument("-n", "--namespace", help="list only those that a pod of this namespace waits for")
     _add_gates(nodeclaims)

@@ -18,11 +18,12 @@ from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import Listener
 from dra_simulator.explain.explain_text import explanation_blocks
 from dra_simulator.identity import pod_called
+from dra_simulator.ignored_input import ignored_blocks, mention_ignored
 from dra_simulator.launch.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
 from dra_simulator.load import load
 from dra_simulator.output import emit
 from dra_simulator.problems import InputProblem, UnusableInputError
-from dra_simulator.report import counted, findings_blocks, simulation_blocks
+from dra_simulator.report import findings_blocks, simulation_blocks
 from dra_simulator.result import result_of
 from dra_simulator.simulate import Nodes, Whose, cluster_of, simulate
 from dra_simulator.trace import Trace
@@ -52,7 +53,7 @@ def run_simulate(arguments: argparse.Namespace) -> int:
             world, whose, watchers, arguments.features, nodes, arguments.profile, seconds=simulated_seconds(arguments)
         )
     result = result_of(simulation)
-    blocks = simulation_blocks(simulation)
+    blocks = [*simulation_blocks(simulation), *ignored_blocks(world, simulation.cluster)]
     if volumes := simulation.volumes:
         result["volumes"] = msgspec.to_builtins(volumes)
     if gangs := simulation.gangs:
@@ -73,13 +74,15 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     emit(result, blocks, arguments.output, sys.stdout)
     if world.problems:
         raise UnusableInputError(*world.problems)
-    _mention_ignored(world)
+    mention_ignored(world)
     return SAYS_NO if arguments.fail_on_pending and is_stuck else DONE
 
 
 def run_check(arguments: argparse.Namespace) -> int:
     """Print what is wrong or suspicious in the input. Raises `UnusableInputError` where some of it cannot be read."""
-    world = complete(load(arguments.paths), arguments.namespace, kept=Kept.EVERYTHING)
+    world = complete(
+        load(arguments.paths), arguments.namespace, kept=Kept.EVERYTHING, scheduler_names=arguments.scheduler_names
+    )
     findings = check(msgspec.structs.replace(world, gpu=arguments.gpu), arguments.features)
     plain = [msgspec.to_builtins(finding) for finding in findings]
     # Problems are on standard error anyway, and nobody wants to read them twice.
@@ -87,7 +90,7 @@ def run_check(arguments: argparse.Namespace) -> int:
     emit(plain, blocks, arguments.output, sys.stdout)
     if world.problems:
         raise UnusableInputError(*world.problems)
-    _mention_ignored(world)
+    mention_ignored(world)
     return SAYS_NO if any(finding.severity is Severity.ERROR for finding in findings) else DONE
 
 
@@ -112,9 +115,3 @@ def _trace(file: str | None) -> Iterator[Trace | None]:
     except OSError as error:
         message = f"expected a file that can be written: {error.strerror}"
         raise UnusableInputError(InputProblem("--trace", file, "-", message)) from error
-
-
-def _mention_ignored(world: World) -> None:
-    if world.ignored:
-        kinds = ", ".join(f"{count} {kind}" for kind, count in world.ignored.items())
-        sys.stderr.write(f"ignored {counted(sum(world.ignored.values()), 'object')} of unknown kinds: {kinds}\n")

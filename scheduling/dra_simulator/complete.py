@@ -96,6 +96,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     problems: tuple[InputProblem, ...]
     unknown: tuple[UnknownField, ...] = ()
     stored_anyway: tuple[InputProblem, ...] = ()
+    workloads: tuple[Workload, ...] = ()
     now: str
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
     topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS
@@ -137,6 +138,7 @@ def complete(
         problems=tuple(sorted({*loaded.problems, *reader.problems})),
         unknown=tuple(reader.unknown),
         stored_anyway=tuple(reader.stored_anyway),
+        workloads=tuple(reader.workloads),
         now=now or loaded.now or time_after(objects),
         scheduler_names=scheduler_names,
     )

@@ -4,7 +4,9 @@ from collections.abc import Sequence
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.membership import GroupSource
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.victim_search import Victims
 from dra_simulator.launch.simulated_evictions import PodEviction
 from dra_simulator.output import Table
@@ -26,10 +28,18 @@ class VictimChoice(Value, frozen=True, kw_only=True):
     spared: dict[str, int]
 
 
+def job_title(cluster: Cluster, pod: Pod) -> str:
+    """Return kind and name of the pod's job. A group that exists only in memory goes by its owner."""
+    member = cluster.jobs.membership(pod)
+    if member and member.source is GroupSource.MEMORY and member.owner.name and member.job not in cluster.jobs.groups:
+        return f"{member.owner.kind} {member.job.namespace}/{member.owner.name}"
+    return str(cluster.jobs.job_of(pod).key)
+
+
 def choice_of(cluster: Cluster, found: Victims) -> VictimChoice:
     """Return the result of a search in plain values."""
     return VictimChoice(
-        job=str(cluster.jobs.job_of(found.assignments[0].pod).key),
+        job=job_title(cluster, found.assignments[0].pod),
         pods=tuple(sorted(str(one.pod.key) for one in found.assignments)),
         nodes=tuple(sorted({one.node for one in found.assignments})),
         reason=found.reason,

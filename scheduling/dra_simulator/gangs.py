@@ -14,6 +14,7 @@ from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_simulator.ignored_input import other_schedulers
 from dra_simulator.live import objects_of
 from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
@@ -37,7 +38,12 @@ def run_gangs(arguments: argparse.Namespace) -> int:
         message = f"expected a group or its owner: {in_short([one['name'] for one in known], SHOWN) or 'there is none'}"
         raise UnusableInputError(*problems, InputProblem("gangs", f"PodGroup {arguments.name}", "-", message))
     hints = [UNDECIDED] if any(one["status"] == PENDING for one in records) else []
-    blocks = [*gang_blocks(records), *hints, *map(_subgroup_table, records if arguments.name else ())]
+    blocks = [
+        *gang_blocks(records),
+        *hints,
+        *map(_subgroup_table, records if arguments.name else ()),
+        *other_schedulers(cluster),
+    ]
     emit(records, blocks if records else ["No PodGroups: every pod is scheduled alone."], arguments.output, sys.stdout)
     if problems:
         raise UnusableInputError(*problems)

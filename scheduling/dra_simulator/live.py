@@ -5,6 +5,7 @@ import json
 import sys
 from collections import defaultdict
 from collections.abc import Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import yaml
@@ -14,10 +15,11 @@ from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, write
 from dra_simulator.complete import complete
+from dra_simulator.ignored_input import mention_ignored
 from dra_simulator.launch.nodeclaim_progress import time_now
-from dra_simulator.load import DUMPED_AT, load
+from dra_simulator.load import DUMPED_AT, SUFFIXES, load
 from dra_simulator.output import Table, emit
-from dra_simulator.problems import InputProblem
+from dra_simulator.problems import InputProblem, UnusableInputError
 
 if TYPE_CHECKING:
     from dra_simulator.access import LiveCluster
@@ -29,8 +31,12 @@ Record = dict[str, str | list[str]]
 def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
     """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
     if not arguments.paths:
+        if Path(name := arguments.name or "").suffix in SUFFIXES and Path(name).is_file():
+            raise UnusableInputError(InputProblem(name, "file", "-", f"expected a name; to read the file: -f {name}"))
         return everything(_connected(arguments)), arguments.now or time_now(), ()
     world = complete(load(arguments.paths), now=arguments.now)
+    if not world.problems:
+        mention_ignored(world)
     return world.objects, world.now, world.problems
 
 

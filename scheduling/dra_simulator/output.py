@@ -21,6 +21,11 @@ Block = Table | str
 """A table, or a line of text."""
 
 
+def counted(number: int, thing: str) -> str:
+    """Return a number of things in words: `1 pod`, `2 pods`."""
+    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
+
+
 def chosen_format(wanted: str | None, stream: TextIO) -> str:
     """Return the format that is wanted, or `table` for people and `json` for programs."""
     return wanted or ("table" if stream.isatty() else "json")

@@ -14,6 +14,7 @@ from dra_scheduling.queues.amounts import GPU, INFINITE, figure
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of, quantities
 from dra_scheduling.queues.queue_tree import ROOT, QueueTree
 from dra_scheduling.queues.resource_shares import past_usage
+from dra_simulator.ignored_input import other_schedulers
 from dra_simulator.live import objects_of
 from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
@@ -40,7 +41,12 @@ def run_queues(arguments: argparse.Namespace) -> int:
     for value in objects:
         cluster.apply(value)
     report = queue_report(cluster, _labels(cluster, arguments.name, problems), arguments.namespace)
-    emit(list(report.records), report.blocks or [NO_QUEUES], arguments.output, sys.stdout)
+    emit(
+        list(report.records),
+        [*(report.blocks or [NO_QUEUES]), *other_schedulers(cluster)],
+        arguments.output,
+        sys.stdout,
+    )
     if problems:
         raise UnusableInputError(*problems)
     return DONE
@@ -58,6 +64,11 @@ def queue_report(
     shown = [figures_of(table, name, cluster.classes.classes, unlisted) for name in labels]
     records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
     return QueueReport(records, _blocks(cluster.queues, shown, labels, waiting))
+
+
+def first_of(pods: Sequence[Pod]) -> str:
+    """Return the name of the first pod, with the number of the others."""
+    return f"{pods[0].key} (+{len(pods) - 1})" if len(pods) > 1 else str(pods[0].key)
 
 
 def _waiting(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
@@ -132,7 +143,7 @@ def _blocks(
 def _rows(tree: QueueTree, one: QueueFigures, label: str, jobs: Jobs) -> Iterator[tuple[str, ...]]:
     """Yield a row for each resource that the queue uses, asks for or has a quota of."""
     # By its first pod: the name of a job's group ends in a UID.
-    names = [f"{first.key} (+{len(others)})" if others else str(first.key) for first, *others in jobs.values()]
+    names = [first_of(pods) for pods in jobs.values()]
     waiting, usage = in_short(names, SHOWN_JOBS), _usage(tree, one)
     used = [
         name
@@ -141,7 +152,8 @@ def _rows(tree: QueueTree, one: QueueFigures, label: str, jobs: Jobs) -> Iterato
     ]
     for name in used or [GPU]:
         weight = f"{tree.terms(one.name).allowance(name).weight / NANO_PER_UNIT:g}"
-        terms = (figure(name, amounts[name]) for amounts in (one.deserved, one.limit))
+        bounds = (figure(name, amounts[name]) for amounts in (one.deserved, one.limit))
+        terms = (*bounds, weight) if one.name in tree.attached else ("-", "-", "-")
         state = (figure(name, amounts[name]) for amounts in (one.fair_share, one.allocated, one.requested))
-        yield (label, name, *terms, weight, *state, *([f"{usage[name]:.0%}"] if usage else []), waiting)
+        yield (label, name, *terms, *state, *([f"{usage[name]:.0%}"] if usage else []), waiting)
         label, waiting = label.removesuffix(one.name).replace("├─", "│ ").replace("└─", "  "), ""

@@ -3,15 +3,17 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_simulator.check.findings import Finding, Severity
 from dra_simulator.eviction_rows import evictions_table, spared_table
 from dra_simulator.gangs import gang_blocks
 from dra_simulator.launch.host_tables import claims_table
 from dra_simulator.launch.simulated_provider import Catalogue
-from dra_simulator.output import Block, Table
-from dra_simulator.queues import queue_report
+from dra_simulator.output import Block, Table, counted
+from dra_simulator.queues import first_of, queue_report
 from dra_simulator.simulate import Simulation
 from dra_simulator.storage.claim_states import volumes_table
 
@@ -19,7 +21,6 @@ from dra_simulator.storage.claim_states import volumes_table
 def simulation_blocks(simulation: Simulation) -> list[Block]:
     """Return where pods go, which nodes are made for which others, which stay and why, and the figures."""
     placed = tuple((str(item.pod.key), item.node, "  ".join(_devices(item))) for item in simulation.assignments)
-    left = tuple((str(item.pod.key), item.message) for item in simulation.pending)
     waiting = tuple(
         (str(one.pod.key), f"NodeClaim {one.node_claim}" if one.node_claim else f"pods to leave node {one.node}")
         for one in simulation.nominations
@@ -27,7 +28,7 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
     made = f"{counted(len(simulation.node_claims), 'NodeClaim')}, " if simulation.node_claims else ""
     evicted = f"{counted(len(simulation.evictions), 'eviction')}, " if simulation.evictions else ""
     figures = (
-        f"{len(placed)} of {counted(len(placed) + len(waiting) + len(left), 'pod')} placed, {evicted}"
+        f"{len(placed)} of {counted(len(placed) + len(waiting) + len(simulation.pending), 'pod')} placed, {evicted}"
         f"{counted(simulation.nodes, 'node')}, {made}"
         f"{len(simulation.allocated)} of {counted(len(simulation.published), 'device')} allocated, "
         f"{counted(simulation.steps, 'search step')}"
@@ -37,7 +38,7 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
         volumes_table(simulation.volumes),
         claims_table(simulation.node_claims, Catalogue(simulation.cluster)),
         Table(headers=("POD", "WAITS FOR"), rows=waiting, style="cyan"),
-        Table(headers=("PENDING POD", "WHY"), rows=left, style="yellow"),
+        Table(headers=("PENDING POD", "WHY"), rows=_pending_rows(simulation), style="yellow"),
         evictions_table(simulation.evictions, simulation.start),
         spared_table(simulation.choices),
         *gang_blocks(simulation.gangs)[:1],
@@ -46,13 +47,21 @@ def simulation_blocks(simulation: Simulation) -> list[Block]:
     ]
 
 
+def _pending_rows(simulation: Simulation) -> tuple[tuple[str, str], ...]:
+    """Return one row for the pods of a job that wait for the same reason."""
+    pods: defaultdict[tuple[JobKey, str], list[Pod]] = defaultdict(list)
+    for one in simulation.pending:
+        pods[simulation.cluster.jobs.job_of(one.pod).key, one.message].append(one.pod)
+    return tuple((first_of(some), message) for (_, message), some in pods.items())
+
+
 def findings_blocks(findings: Sequence[Finding], told: Collection[Finding] = ()) -> list[Block]:
     """Return one line a finding, and how many there are; those that were `told` elsewhere are only counted."""
     left = [item for item in findings if item not in told]
     lines = (f"{item.severity}: {item.file}: {item.object}: {item.path}: {item.message}" for item in left)
     errors = sum(item.severity is Severity.ERROR for item in findings)
     text = "\n".join(lines)
-    unread = f" ({len(told)} of what cannot be used, told on standard error)" if told else ""
+    unread = f" ({len(told)} for unusable input, listed on standard error)" if told else ""
     figures = f"{counted(errors, 'error')}{unread}, {counted(len(findings) - errors, 'warning')}"
     return [text, figures] if text else [figures]
 
@@ -66,11 +75,6 @@ def _allocation_text(allocation: AllocationResult) -> str:
     for result in allocation.devices.results:
         pools[str(result.device_id.pool_key)].append(result.device)
     return " ".join(f"{pool}/{','.join(devices)}" for pool, devices in pools.items()) or "(no requests)"
-
-
-def counted(number: int, thing: str) -> str:
-    """Return a number of things in words: `1 pod`, `2 pods`."""
-    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
 
 
 def _devices(assignment: Assignment) -> Iterator[str]:

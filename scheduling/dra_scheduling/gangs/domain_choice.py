@@ -11,6 +11,8 @@ from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
 from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of
 from dra_scheduling.topology.node_sets import NodeMask
 
+CLOSEST = "that comes closest"
+
 
 class NodeScope(NamedTuple):
     """The nodes that members may go to, and what messages call them.
@@ -37,7 +39,7 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
     if len(seen) == 1:
         which = f"subgroup {group.name}" if group.name else "it"
         gang.miss(
-            f"no node that takes its pods has the labels {', '.join(levels.labels)} that {which} requires",
+            f"no node that takes its pods has the topology labels that {which} requires ({', '.join(levels.labels)})",
             group.main_kind,
         )
 
@@ -101,6 +103,6 @@ def _tree(gang: PartialGang, kind: MemberKind, labels: tuple[str, ...]) -> RoomT
 
 
 def _title(group: Shortfall, levels: Levels, path: DomainPath) -> str:
-    role = "that its running pods are in" if group.anchors else "that comes closest"
+    role = "that its running pods are in" if group.anchors else CLOSEST
     owner = f"for subgroup {group.name}, " if group.name else ""
     return f"{owner}in the {levels.labels[len(path) - 1]} {role} ({'/'.join(path)}), "

@@ -169,12 +169,14 @@ def _refusal(gang: PartialGang) -> Unschedulable:
         message = f"{job.key} cannot place pod {pod.metadata.name}: {reason.message}"
         wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
         return Unschedulable(pod=first, message=message, reasons=(replace(reason, message=message),), wake=wake)
-    message, folded = f"{job.key} does not fit: {_obstacle(gang)}", tuple[FoldedReason, ...]()
+    subject = f"{job.key} has its minimum, but the surplus" if gang.step.is_surplus else str(job.key)
+    message, folded = f"{subject} does not fit: {_obstacle(gang)}", tuple[FoldedReason, ...]()
     for kind in gang.step.kinds:
         # If one kind fits nowhere, the nodes say why.
         if gang.root.demand.get(kind) and not gang.placed and (view := gang.view(kind)) and (summary := view.summary()):
             folded = summary.folded
-            message = f"{job.key} does not fit: pod {view.pod.metadata.name}: {one_line(folded, summary.nodes)}"
+            member = f"pod {view.pod.metadata.name}: " if len(gang.step.pods) > 1 else ""
+            message = f"{subject} does not fit: {member}{one_line(folded, summary.nodes)}"
             break
     reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
     is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)

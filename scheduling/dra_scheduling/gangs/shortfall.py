@@ -82,6 +82,7 @@ class NextStep:
         self._cluster, self.job = cluster, job
         self.hints: Mapping[ObjectKey, NodeHints] = {}
         self._counts = cluster.jobs.counts(job)
+        self.is_surplus = job.root.is_satisfied(self._counts)
         self._leaf = cluster.jobs.leaf_of(job, pods[0])
         self._path = _path_to(job.root, self._leaf)
         self._unit = next((group for group in self._path if not group.is_satisfied(self._counts)), None)

@@ -206,7 +206,8 @@ class VictimSearch:
         if self._is_proof and not trials.undecided and not trials.is_spent:
             folded = fold(refusal for _, refusal in refused)
             texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
-            message = f"no room even with every allowed victim gone: {in_short(texts, SHOWN, '; ')}"
+            lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
+            message = f"no room even with every allowed victim gone: {lacking}"
         else:
             message = f"no victims found in {trials.limit} steps"
         helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]

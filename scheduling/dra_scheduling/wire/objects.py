@@ -13,7 +13,9 @@ from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.podgroups import PodGroup, Topology
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
 from dra_scheduling.wire.guarded_fields import with_guard, without_guard
@@ -30,7 +32,7 @@ KINDS: Mapping[tuple[str, str], type[KubernetesObject]] = {
     for one in (KIND_OF[KubernetesPodGroup], KIND_OF[KubernetesWorkload])
     for api in one.api_versions
 }
-STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim})
+STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim, Queue, QueueUsage, PodGroup, Topology})
 """Kinds that are read in full, so that a field that is not read is none."""
 LEFT_TO_OTHERS = frozenset({"metadata", "status"})
 API_OF = {kind.model: (kind.api_versions[0], kind.name) for kind in REGISTRY}

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, in_short
 from dra_scheduling.basics.requirements import ZONE_LABEL
+from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
@@ -51,7 +52,7 @@ class EmptyCluster:
     __slots__ = ("_fitting", "_options", "cluster")
 
     def __init__(self, world: World, features: Features) -> None:
-        self.cluster = Cluster(features=features, gpu=world.gpu)
+        self.cluster = Cluster(world.scheduler_names, features=features, gpu=world.gpu)
         self._options = PlanOptions(now=world.now)
         self._fitting: set[PodClass] = set()
         for value in world.objects:
@@ -62,9 +63,27 @@ class EmptyCluster:
 
     def class_of(self, pod: Pod) -> PodClass | None:
         """Return what the pod requires of nodes; None if it is refused whatever the node, which other checks report."""
-        resolved = usable_claims(self.cluster, pod)
-        found = resolved if isinstance(resolved, Refusal) else class_of(self.cluster, _without_affinity(pod), resolved)
+        found = self._class_or_refusal(pod)
         return None if isinstance(found, Refusal) else found
+
+    def _class_or_refusal(self, pod: Pod) -> PodClass | Refusal:
+        # The pod's queue may be that of its group, which only a pod of the cluster has.
+        self.cluster.apply(alone := _without_affinity(pod))
+        resolved = usable_claims(self.cluster, alone)
+        return resolved if isinstance(resolved, Refusal) else class_of(self.cluster, alone, resolved)
+
+    def limit_remarks(self, pod: Pod) -> Remarks:
+        """Yield a warning if the pod alone is more than its queue may hold."""
+        found = self._class_or_refusal(pod)
+        if isinstance(found, Refusal) and found.reason in {OVER_LIMIT, OVER_QUOTA}:
+            yield warning("$.spec", f"{pod.metadata.name} cannot start, even with no other pods: {found.message}")
+
+    def gang_remarks(self, members: Sequence[Pod]) -> Remarks:
+        """Yield a warning if the minimum of a gang, all of whose members are pending, cannot be placed."""
+        if (self.cluster.nodes or self.cluster.inventory.pools) and len(members) <= MOST_REPLICAS:
+            left = self._unplaced([_without_affinity(pod) for pod in members])
+            if len(left) == len(members):
+                yield warning("$.spec", f"its gang cannot start, even with no other pods: {left[0].message}")
 
     def remarks(self, pod_class: PodClass, replicas: Sequence[Pod]) -> Remarks:
         """Yield why the pending pods of one template, the first of which has this class, cannot all be placed."""

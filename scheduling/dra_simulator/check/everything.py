@@ -1,6 +1,6 @@
 """All checks over a world, each finding with its file and object."""
 
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -8,6 +8,7 @@ from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
@@ -23,6 +24,7 @@ from dra_simulator.check.empty_cluster import EmptyCluster
 from dra_simulator.check.findings import Finding, Remark, Remarks, Severity
 from dra_simulator.check.fitting import Fitting
 from dra_simulator.check.group_objects import GroupChecks
+from dra_simulator.check.job_metadata import metadata_remarks, priority_class_remarks
 from dra_simulator.check.offer import OfferedDevices
 from dra_simulator.check.pods import CONTAINERS, Surroundings, pod_remarks
 from dra_simulator.check.pools import pool_remarks
@@ -34,27 +36,28 @@ from dra_simulator.check.supply import Supply
 from dra_simulator.check.taintrules import devices_of, rule_remarks
 from dra_simulator.check.topology_terms import TopologyChecks
 from dra_simulator.check.uncharged import uncharged_remarks
-from dra_simulator.complete import World, subject_of
+from dra_simulator.complete import ManifestSubject, World, subject_of
+from dra_simulator.replicas import Workload
 
 
 def check(world: World, features: Features = DEFAULT_FEATURES) -> tuple[Finding, ...]:
     """Return what is wrong or suspicious, by file; what no file holds (a claim made from a template) is left out."""
     found = {
         Finding(
-            file=world.files[subject_of(value)],
-            object=str(subject_of(value)),
+            file=world.files[subject],
+            object=str(subject),
             path=remark.path,
             severity=remark.severity,
             message=" ".join(remark.message.split()),
         )
-        for value, remark in _Checks(world, features).remarks()
+        for subject, remark in _Checks(world, features).remarks()
     }
     unknown = {
         Finding(
             file=world.files[one.subject],
             object=str(one.subject),
             path=one.path,
-            # Karpenter's kinds may be those of another release of it.
+            # Karpenter's and KAI's kinds may be those of another release.
             severity=Severity.ERROR if one.subject.kind == InstanceType.__name__ else Severity.WARNING,
             message=one.problem,
         )
@@ -95,14 +98,24 @@ class _Checks:
         self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
         self._queues = QueueChecks(world, self._index.classes)
         self._groups = GroupChecks(world)
+        self._priority_classes = self._empty.cluster.jobs.priority_classes
+        self._tried_gangs: set[JobKey] = set()
         self._storage = StorageChecks(world, self._empty.cluster.volumes)
         self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
 
-    def remarks(self) -> Iterator[tuple[KubernetesObject, Remark]]:
+    def remarks(self) -> Iterator[tuple[ManifestSubject, Remark]]:
         """Yield every remark with its object."""
         for value in self._world.objects:
             if subject_of(value) in self._world.files:
-                yield from ((value, remark) for remark in self._of(value))
+                yield from ((subject_of(value), remark) for remark in self._of(value))
+        for workload in filter(self._is_ours, self._world.workloads):
+            subject = ManifestSubject(workload.kind, workload.key)
+            yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
+
+    def _is_ours(self, workload: Workload) -> bool:
+        specs = (one.raw.get("spec") for one in workload.templates)
+        names = {str(spec.get("schedulerName")) for spec in specs if isinstance(spec, Mapping)}
+        return not names.isdisjoint(self._world.scheduler_names)
 
     def _of(self, value: KubernetesObject) -> Remarks:
         match value:
@@ -139,10 +152,31 @@ class _Checks:
         yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
         yield from self._queues.pod_remarks(pod)
         yield from self._groups.pod_remarks(pod)
+        if pod.spec.scheduler_name in self._world.scheduler_names:
+            classes = self._priority_classes
+            yield from metadata_remarks(pod.metadata, classes)
+            yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)
         pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
-        pod_class = self._empty.class_of(pending[0]) if pending and not of_devices else None
-        if pod_class is not None and self._has_devices_for(pod_class):
-            yield from self._empty.remarks(pod_class, pending)
+        if pending and not of_devices:
+            yield from self._on_empty_cluster(pending)
+
+    def _on_empty_cluster(self, pending: Sequence[Pod]) -> Remarks:
+        job = self._groups.jobs.job_of(pending[0])
+        if over_limit := list(self._empty.limit_remarks(pending[0])):
+            yield from over_limit
+        elif not job.is_gang:
+            if pod_class := self._class_to_try(pending[0]):
+                yield from self._empty.remarks(pod_class, pending)
+        elif job.key not in self._tried_gangs:
+            self._tried_gangs.add(job.key)
+            members = self._groups.jobs.members(job)
+            templates = (pods[0] for pods in _by_template(members).values())
+            if not any(pod.spec.node_name for pod in members) and all(map(self._class_to_try, templates)):
+                yield from self._empty.gang_remarks(members)
+
+    def _class_to_try(self, pod: Pod) -> PodClass | None:
+        pod_class = self._empty.class_of(pod)
+        return pod_class if pod_class is not None and self._has_devices_for(pod_class) else None
 
     def _has_devices_for(self, pod_class: PodClass) -> bool:
         """Whether each claim can be served on its own. If not, it has a finding, or the input has no devices."""

@@ -11,11 +11,19 @@ from dra_scheduling.jobs.membership import GroupSource
 from dra_scheduling.jobs.staleness import progress
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
-from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, JobObject, PodGroup, Topology, TopologyConstraint
+from dra_scheduling.model.podgroups import (
+    POD_GROUP_ANNOTATION,
+    QUEUE_LABEL,
+    JobObject,
+    PodGroup,
+    Topology,
+    TopologyConstraint,
+)
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.check.findings import Remarks, error, warning
+from dra_simulator.check.job_metadata import priority_class_remarks
 from dra_simulator.complete import World
 
 SHOWN = 3
@@ -23,7 +31,7 @@ SHOWN = 3
 
 def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
     """Return a cluster with the pods of the input and what their jobs follow from."""
-    cluster = Cluster()
+    cluster = Cluster(world.scheduler_names)
     for value in world.objects:
         if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
             cluster.apply(value)
@@ -35,7 +43,7 @@ class GroupChecks:
 
     def __init__(self, world: World) -> None:
         self._cluster = cluster_of_jobs(world)
-        self._jobs = self._cluster.jobs
+        self.jobs = self._cluster.jobs
         self._nodes = world.of(Node)
         self._has_pods = bool(world.of(Pod))
 
@@ -47,20 +55,23 @@ class GroupChecks:
         elif isinstance(value, PodGroup | KubernetesGroup):
             if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
-            job = self._jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
+            job = self.jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
             if job is not None and job.fault is not None:
                 yield error("$.spec", job.fault.message)
             elif job is not None:
                 yield from self._member_remarks(job)
+                if isinstance(value, PodGroup) and not value.metadata.owner_references:
+                    name, classes = value.spec.priority_class_name, self.jobs.priority_classes
+                    yield from priority_class_remarks(name, "$.spec.priorityClassName", classes)
                 for constraint, path in _constraints(value, job).items():
                     yield from self._constraint_remarks(job, constraint, path)
 
     def pod_remarks(self, pod: Pod) -> Remarks:
         """Yield why a pending pod cannot join the group that it names."""
-        member = self._jobs.membership(pod)
+        member = self.jobs.membership(pod)
         if member is None or pod.spec.node_name:
             return
-        key, job = member.job, self._jobs.get(member.job)
+        key, job = member.job, self.jobs.get(member.job)
         if key.kind == POD_GROUP and pod.spec.scheduling_group.pod_group_name:
             yield warning("$.spec.schedulingGroup", f"this is ignored, because the pod also belongs to {key}")
         if job is None and member.source is GroupSource.USER:
@@ -69,26 +80,30 @@ class GroupChecks:
                 if key.kind == POD_GROUP
                 else "$.spec.schedulingGroup"
             )
-            other = next((one for one in self._jobs.groups if one[1:] == key[1:]), None)
+            other = next((one for one in self.jobs.groups if one[1:] == key[1:]), None)
             hint = f"; {other} is in another namespace, which a pod cannot join" if other else ""
             yield warning(path, f"{key} is not in the input, and the pod waits until it exists{hint}")
         elif job is not None and member.source is GroupSource.USER:
+            if (queue := pod.metadata.labels.get(QUEUE_LABEL, job.queue)) != job.queue:
+                path = f'$.metadata.labels["{QUEUE_LABEL}"]'
+                yield warning(path, f'"{queue}" is ignored, because {key} is in queue {job.queue}')
             leaves = [one.name for one in job.root.leaves()]
-            if (leaf := self._jobs.leaf_of(job, pod)) not in leaves:
+            if (leaf := self.jobs.leaf_of(job, pod)) not in leaves:
                 yield error("$.metadata.labels", f'{key} has no leaf subgroup "{leaf}", only {in_short(leaves, SHOWN)}')
 
     def _member_remarks(self, job: Job) -> Remarks:
-        members = self._jobs.members(job)
+        members = self.jobs.members(job)
         if not members and self._has_pods and job.is_gang:
             yield warning("$.metadata.name", "no pod of the input belongs to this group")
-        elif members and not job.root.is_satisfied(Counter(self._jobs.leaf_of(job, pod) for pod in members)):
-            found = progress(self._jobs, job, "", members)
+        elif members and not job.root.is_satisfied(Counter(self.jobs.leaf_of(job, pod) for pod in members)):
+            found = progress(self.jobs, job, "", members)
             yield warning("$.spec", f"the minimum is above the members: only {found} exist, so none of them starts")
 
     def _constraint_remarks(self, job: Job, constraint: TopologyConstraint, path: str) -> Remarks:
         levels = levels_of(self._cluster, job, constraint)
         if isinstance(levels, Refusal):
-            yield (error if constraint.topology in self._jobs.topologies else warning)(path, levels.message)
+            message = levels.message.removeprefix(f"{job.key}: ")
+            yield (error if constraint.topology in self.jobs.topologies else warning)(path, message)
         elif constraint.preferred_topology_level and not levels.preferred:
             yield warning(path, "the preferred level has no effect: it is not narrower than the required one")
         elif not constraint.topology:

@@ -6,6 +6,7 @@ from itertools import islice
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_steps, other_members
+from dra_scheduling.gangs.domain_choice import CLOSEST
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
@@ -15,7 +16,7 @@ from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of, refused_among
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
-from dra_simulator.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, spared_table
+from dra_simulator.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, job_title, spared_table
 from dra_simulator.output import Block, Table
 
 MOST_DOMAINS = 20
@@ -58,7 +59,7 @@ def explain_job(cluster: Cluster, pod: Pod, settings: EvictionSettings, now: flo
     search = SearchResult(message=awaited) if awaited else _search(cluster, tried, settings, now)
     victims = None if search.victims is None else choice_of(cluster, search.victims)
     return JobExplanation(
-        name=str(job.key),
+        name=job_title(cluster, pod),
         queue=job.queue if cluster.queues else None,
         priority=job.priority,
         preemptible=job.is_preemptible or not (cluster.queues or job.preemptibility),
@@ -107,7 +108,10 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
         pending=sum(map(cluster.is_pending, cluster.jobs.members(job))),
         verdict=_verdict(job, tried) if pods else "",
         level=job.root.constraint.required_topology_level,
-        domains={name: _verdict(job, _tried(cluster, pods, nodes)) for name, nodes in shown},
+        domains={
+            name: _verdict(job, _tried(cluster, pods, nodes)).replace(f" {CLOSEST} ({name})", "")
+            for name, nodes in shown
+        },
         domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
     )
 

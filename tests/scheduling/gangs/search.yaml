@@ -103,7 +103,7 @@ a preference does not exclude unlabelled nodes: {fleet: "1:r1 1", g: {min: 2, pr
 a level without a Topology is a node label: {fleet: "1:r1 2:r2", g: {min: 2, required: t/rack, topology: ""}, pods: 2x1, to: [1, 1]}
 the nodes say why a member fits nowhere:
   {fleet: 1 1, g: {min: 2}, pods: {p: {count: 2, cpu: 65}}, says: "0/2 nodes fit: on 2: Insufficient cpu"}
-no node has the labels: {fleet: "8", g: {min: 2, required: rack}, pods: 2x1, says: has the labels t/rack}
+no node has the labels: {fleet: "8", g: {min: 2, required: rack}, pods: 2x1, says: has the topology labels that it requires (t/rack)}
 the Topology is missing: {fleet: "8", g: {required: rack, topology: x}, pods: 1x1, says: Topology x does not exist}
 the level is unknown: {fleet: "8", g: {preferred: row}, pods: 1x1, says: has no level row}
 the subgroup is unknown: {fleet: "8", g: {subgroups: {b: {min: 1}}}, pods: {a: 1x1 x, b: 1x1 b}, to: {b: [0]}, says: no subgroup "x"}

@@ -35,7 +35,7 @@ def test_every_fault_of_an_object_that_cannot_be_read_is_told() -> None:
 
 def test_the_figures_count_what_cannot_be_read() -> None:
     ended = dra("check", "-", "-o", "table", text=TYPE % ("cost", ""))
-    assert ended.out == "2 errors (2 of what cannot be used, told on standard error), 0 warnings\n"
+    assert ended.out == "2 errors (2 for unusable input, listed on standard error), 0 warnings\n"
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,40 @@
+"""Notes about input that has no effect on a result, so that an empty table is not mistaken for success."""
+
+import sys
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.pods import Pod
+from dra_simulator.admission import BUILT_IN_PRIORITIES
+from dra_simulator.complete import World
+from dra_simulator.output import Block, counted
+
+SHOWN = 3
+
+
+def mention_ignored(world: World) -> None:
+    """Count the objects of unknown kinds on standard error."""
+    if world.ignored:
+        kinds = ", ".join(f"{count} {kind}" for kind, count in world.ignored.items())
+        sys.stderr.write(f"ignored {counted(sum(world.ignored.values()), 'object')} of unknown kinds: {kinds}\n")
+
+
+def ignored_blocks(world: World, cluster: Cluster) -> list[Block]:
+    """Return a line each for the pods, fields and priorities that a simulation has ignored."""
+    blocks = other_schedulers(cluster)
+    if fields := [f"{one.path} of {one.subject}" for one in world.unknown]:
+        blocks.append(f"Ignored {counted(len(fields), 'unknown field')} (see dra check): {in_short(fields, SHOWN)}")
+    named = {pod.spec.priority_class_name for pod in world.of(Pod) if not pod.spec.priority}
+    if missing := sorted(named - {"", *cluster.jobs.priority_classes, *BUILT_IN_PRIORITIES}):
+        blocks.append(f"PriorityClasses that are not in the input count as priority 0: {in_short(missing, SHOWN)}")
+    return blocks
+
+
+def other_schedulers(cluster: Cluster) -> list[Block]:
+    """Return a line about the pending pods of other schedulers, if there are any."""
+    pods = (pod for pod in cluster.placements.pods.values() if not (pod.spec.node_name or pod.is_finished))
+    names = [pod.spec.scheduler_name for pod in pods if pod.spec.scheduler_name not in cluster.scheduler_names]
+    if not names:
+        return []
+    flag = f"--scheduler-name {','.join(sorted({*cluster.scheduler_names, *names}))}"
+    return [f"Ignored {counted(len(names), 'pending pod')} of other schedulers. To include them: {flag}"]

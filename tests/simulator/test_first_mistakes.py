@@ -1,0 +1,45 @@
+"""What `dra` answers to the mistakes in someone's first queues and gangs."""
+
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_builders.gpu_worlds import gpu_classes, gpu_manifests
+from dra_builders.shorthand import Json, merged
+from dra_cases.command import as_list, dra
+
+FILE = Path(__file__).with_name("first_mistakes.yaml")
+CASES: Json = yaml.safe_load(FILE.read_text())
+SOUND: Json = yaml.safe_load("""
+run: check
+slices: [{driver: b, node: a, devices: [nic]}]
+nodes: {a: {gpus: 2, labels: {rack: r1}}, b: {gpus: 2, labels: {rack: r2}}}
+quotas: {team: {quota: 2}}
+job:
+  apiVersion: batch/v1
+  kind: Job
+  metadata: {name: j, labels: {kai.scheduler/queue: team}}
+  spec:
+    parallelism: 6
+    template:
+      spec:
+        schedulerName: dra-scheduler
+        containers: [{name: main, image: x, resources: {limits: {nvidia.com/gpu: 1}}}]
+""")
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_the_answer_names_the_mistake(name: str) -> None:
+    world = merged(SOUND, CASES[name])
+    command, job, expected = world.pop("run"), world.pop("job"), world.pop("says")
+
+    ended = dra(*command.split(), "-", "-o", "table", text=as_list([*gpu_classes(), *gpu_manifests(world), job]))
+
+    assert ended.code == 0, ended
+    assert re.search(expected, ended.out + ended.err), ended.out
+
+
+def test_a_file_in_place_of_a_name_is_answered_with_the_flag() -> None:
+    assert dra("queues", str(FILE)).err.endswith(f"-f {FILE}\n")
