@@ -1,4 +1,4 @@
-"""Both ways to run the operator that the README describes, with kubectl. `pytest -s` shows the documented figures."""
+"""Both documented ways to run the operator, with kubectl. `pytest -s` shows the documented figures."""
 
 import os
 import re
