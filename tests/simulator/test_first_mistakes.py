@@ -14,7 +14,6 @@ FILE = Path(__file__).with_name("first_mistakes.yaml")
 CASES: Json = yaml.safe_load(FILE.read_text())
 SOUND: Json = yaml.safe_load("""
 run: check
-slices: [{driver: b, node: a, devices: [nic]}]
 nodes: {a: {gpus: 2, labels: {rack: r1}}, b: {gpus: 2, labels: {rack: r2}}}
 quotas: {team: {quota: 2}}
 job:
@@ -30,12 +29,17 @@ job:
 """)
 
 
+def is_spare_class(manifest: Json) -> bool:
+    return manifest["kind"] == "DeviceClass" and manifest["metadata"]["name"] in {"a", "b", "any"}
+
+
 @pytest.mark.parametrize("name", CASES)
 def test_the_answer_names_the_mistake(name: str) -> None:
     world = merged(SOUND, CASES[name])
     command, job, expected = world.pop("run"), world.pop("job"), world.pop("says")
+    objects = [one for one in (*gpu_classes(), *gpu_manifests(world), job) if not is_spare_class(one)]
 
-    ended = dra(*command.split(), "-", "-o", "table", text=as_list([*gpu_classes(), *gpu_manifests(world), job]))
+    ended = dra(*command.split(), "-", "-o", "table", text=as_list(objects))
 
     assert ended.code == 0, ended
     assert re.search(expected, ended.out + ended.err), ended.out
