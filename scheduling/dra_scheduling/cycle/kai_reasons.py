@@ -20,7 +20,7 @@ def reason_details(cluster: Cluster, job: Job, why: Condition, pending: Sequence
     name = next((one for one in path if WOULD_EXCEED.format(one) in why.message), None)
     if name is None:
         return None
-    figures = figures_of(cluster.shares.current(), name)
+    figures = figures_of(cluster.shares.current(), name, (), {})
     asked = quantities(cluster.charges.demand(pending[: job.root.lacking(cluster.jobs.counts(job)) or 1]))
     return ReasonDetails(
         QueueDetails(

@@ -3,8 +3,9 @@
 import copy
 from collections.abc import Iterator
 from contextlib import contextmanager
+from http import HTTPStatus
 
-from dra_controlplane.client import ApiClient, Json, path_of
+from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.waiting import wait_until
 
@@ -44,12 +45,18 @@ def kai_schema(api: ApiClient, kind: str) -> Iterator[None]:
     for path, fields in KAI_FIELDS[kind].items():
         _keep_only(theirs[0]["schema"]["openAPIV3Schema"], path, fields)
 
-    def prunes() -> bool:
+    def prunes() -> bool | None:
         version, spec = f"scheduling.run.ai/{ours[0]['name']}", PRUNED_SPECS[kind]
         body = {"apiVersion": version, "kind": kind, "metadata": {"name": "p"}, "spec": spec}
         namespace = "default" if definition["scope"] == "Namespaced" else None
         path = path_of(f"{version}/{kind.lower()}s", namespace=namespace)
-        return bool(spec.keys() - api.request("POST", f"{path}?dryRun=All", body)["spec"].keys())
+        try:
+            return bool(spec.keys() - api.request("POST", f"{path}?dryRun=All", body)["spec"].keys())
+        except ApiError as error:
+            # The server says so to a request that reaches the handler of the old schema.
+            if error.code == HTTPStatus.SERVICE_UNAVAILABLE:
+                return None
+            raise
 
     api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
     try:
@@ -57,7 +64,7 @@ def kai_schema(api: ApiClient, kind: str) -> Iterator[None]:
         yield
     finally:
         api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
-        wait_until(lambda: not prunes(), "our schema")
+        wait_until(lambda: prunes() is False, "our schema")
 
 
 def _keep_only(schema: Json, path: str, fields: str) -> None:
