@@ -1,8 +1,8 @@
 import os
-import random
 
 import pytest
 
+from dra_cases.invariants import shuffled
 from dra_scenarios.offline import CommandRun, LibraryRun
 from dra_scenarios.scenario import Observed, Scenario, differences, scenarios
 
@@ -21,9 +21,9 @@ def play(run: LibraryRun, scenario: Scenario) -> list[Observed]:
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=str)
 def test_in_the_library_in_any_order_of_objects(scenario: Scenario) -> None:
     run = LibraryRun(scenario)
-    shuffled = LibraryRun(scenario, lambda objects: random.Random(0).sample(objects, len(objects)))
+    permuted = LibraryRun(scenario, shuffled)
 
-    assert play(run, scenario) == play(shuffled, scenario)
+    assert play(run, scenario) == play(permuted, scenario)
     run.assert_settled()
 
 

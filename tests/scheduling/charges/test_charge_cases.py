@@ -6,31 +6,36 @@ import yaml
 from dra_builders.gpu_worlds import in_queues
 from dra_builders.shorthand import Json
 from dra_builders.worlds import TYPE_LABEL
-from dra_cases.gpu_clusters import cluster_of, gpus
-from dra_cases.recount import assert_charges
+from dra_cases.gpu_clusters import cluster_of, gpus, objects_of
+from dra_cases.invariants import checked_cycle
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.provisioning import provision
-from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.assignments import Assignment, Outcome
 
 CASES = {case["name"]: case for case in yaml.safe_load(Path(__file__).with_name("cases.yaml").read_text())}
 PLANS = {name: case for name, case in CASES.items() if "launched" in case}
 
 
+def one_by_one(cluster: Cluster) -> list[Outcome]:
+    return [schedule(cluster, [pod]).outcomes[0] for pod in cluster.pending()]
+
+
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_case_is_charged_as_it_says(case: Json) -> None:
-    cluster = cluster_of(in_queues(case))
+    world = in_queues(case)
     for queue, amount in case.get("requested", {}).items():
-        assert gpus(cluster.charges.requested(queue)) == amount
+        assert gpus(cluster_of(world).charges.requested(queue)) == amount
 
-    outcomes = {pod.metadata.name: schedule(cluster, [pod]).outcomes[0] for pod in cluster.pending()}
+    cluster, found = checked_cycle(one_by_one, objects_of(world), **case.get("measure", {}))
 
+    outcomes = {one.pod.metadata.name: one for one in found}
     for name, end in case.get("ends", {}).items():
         outcome = outcomes[name]
         assert outcome.node == end if isinstance(outcome, Assignment) else " " in end and end in outcome.message
     for queue, amount in case.get("charged", {}).items():
         assert gpus(cluster.charges.charged(queue)) == amount
     assert "total" not in case or gpus(cluster.charges.total()) == case["total"]
-    assert_charges(cluster)
 
 
 @pytest.mark.parametrize("case", PLANS.values(), ids=PLANS)

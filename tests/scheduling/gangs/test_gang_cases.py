@@ -1,4 +1,4 @@
-"""Plays the YAML cases, with GPUs from a device plugin, from DRA, and from both.
+"""Plays the YAML cases, with GPUs from a device plugin, from DRA, and from both in a cluster with queues.
 
 `fleet` and `levels` are as for `racks`, `world` is shorthand, `g` the PodGroup and `pods` its `members`. One GPU is
 taken on each node of `busy` by a lone pod, and of `running` by a member. Expected are the nodes that the pods go `to`
@@ -9,44 +9,43 @@ from pathlib import Path
 
 import pytest
 import yaml
-from msgspec.structs import replace
 
-from dra_builders.gpu_worlds import GPU_NAME, SERVED_BY, members, racks
+from dra_builders.gpu_worlds import SERVED_BY, members, racks
 from dra_builders.shorthand import Json
-from dra_cases.gpu_clusters import cluster_of, objects
-from dra_scheduling.cluster import Cluster
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.invariants import checked_cycle
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
+from dra_scheduling.wire import KubernetesObject
 
+QUEUES = {"quotas": {"top": -1, "default-queue": {"parent": "top"}}}
 FILES = sorted(Path(__file__).parent.glob("*.yaml"))
 CASES = {name: case for file in FILES for name, case in yaml.safe_load(file.read_text()).items()}
 
 
-def prepared(case: Json, served_by: str) -> Cluster:
-    there = {
-        f"{word}-{number}": {"asks": {GPU_NAME: 1}, "selector": {"host": f"n{node}"}, **group}
-        for word, group in (("busy", {}), ("running", {"group": "g"}))
-        for number, node in enumerate(case.get(word, ()))
-    }
+def objects_for(case: Json, served_by: str) -> list[KubernetesObject]:
     fleet = racks(case.get("fleet", ""), case.get("levels", "rack"), served_by)
-    cluster = cluster_of(fleet, case.get("world", {}), {"pods": there, "groups": {"g": {}} if there else {}})
-    for one in schedule(cluster, cluster.pending()).outcomes:
-        assert isinstance(one, Assignment)
-        cluster.apply(replace(one.pod, spec=replace(one.pod.spec, node_name=one.node)))
+    there = {
+        f"{word}-{number}": {
+            "gpus": 1,
+            "runs": node,
+            "by": "name" if "gpus" in fleet["nodes"][node] else "plugin",
+            **group,
+        }
+        for word, group in (("busy", {}), ("running", {"group": "g"}))
+        for number, node in enumerate(map("n{}".format, case.get(word, ())))
+    }
     pods = case["pods"] if isinstance(case["pods"], dict) else {"p": case["pods"]}
-    for value in objects({"groups": {"g": case["g"]}, "pods": {name: members(said) for name, said in pods.items()}}):
-        cluster.apply(value)
-    return cluster
+    gang = {"groups": {"g": case["g"]}, "pods": there | {name: members(said) for name, said in pods.items()}}
+    return objects_of(fleet, case.get("world", {}), gang, QUEUES if served_by == "mixed" else {})
 
 
 @pytest.mark.parametrize("served_by", SERVED_BY)
 @pytest.mark.parametrize("name", CASES)
 def test_a_gang_is_placed_as_its_case_says(name: str, served_by: str) -> None:
     case = CASES[name]
-    cluster = prepared(case, served_by)
-    pending = cluster.pending()
 
-    outcomes = schedule(cluster, pending).outcomes
+    cluster, outcomes = checked_cycle(lambda one: schedule(one, one.pending()).outcomes, objects_for(case, served_by))
 
     placed = sorted((int(one.node[1:]), one.pod.metadata.name[0]) for one in outcomes if isinstance(one, Assignment))
     messages = "\n".join({one.message for one in outcomes if not isinstance(one, Assignment)})
@@ -56,5 +55,5 @@ def test_a_gang_is_placed_as_its_case_says(name: str, served_by: str) -> None:
     else:
         assert [node for node, _ in placed] == expected, messages
     assert case.get("says", "") in messages, messages
-    assert len(outcomes) == len(pending) == len(placed) + len(cluster.pending())
+    assert len(outcomes) == len(placed) + len(cluster.pending())
     assert not any(isinstance(one, OutOfBudget) for one in outcomes)

@@ -19,9 +19,11 @@ def test_a_line_is_decided_as_listed_and_nobody_else_is_evicted_later(name: str)
     world = ReplacingWorld(line_world(line, resource))
 
     assert world.first_answer() == ours
+    assert ReplacingWorld(line_world(line, resource), direction=-1).first_answer() == ours
     assert (ours != theirs) == (name in TABLES["otherwise"])
 
     victims, chosen = set(world.victims), [one.pod_key for one in world.requests.values()]
     world.settle()
+    world.assert_settled()
     assert set(world.victims) == victims
     assert all(world.scheduler.cluster.placements.pods[key].spec.node_name for key in chosen)

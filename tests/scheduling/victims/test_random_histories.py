@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
+from dra_cases.recount import assert_charges
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
@@ -114,6 +115,7 @@ class History:
         self.world.now = now
 
     def check(self) -> None:
+        assert_charges(self.world.scheduler.cluster)
         allocations = filter(None, (one.status.allocation for one in self.all_of(ResourceClaim)))
         devices = [(one.pool, one.device) for allocation in allocations for one in allocation.devices.results]
         assert len(devices) == len(set(devices))

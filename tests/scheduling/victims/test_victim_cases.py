@@ -30,6 +30,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
         one for request in world.requests.values() if request.spec.promise for one in request.spec.promise.victims
     ]
     assert sum(one.violates_budget for one in listed) == case.get("violations", 0)
+    world.assert_consistent()
 
     world.finish_evictions()
     world.run()
@@ -37,6 +38,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     assert (sorted(world.placed) if isinstance(placed, list) else world.placed) == placed, world.says
     assert sorted(world.victims) == case.get("victims", [])
     assert not world.in_vain
+    world.assert_settled()
 
 
 def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:

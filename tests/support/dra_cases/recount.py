@@ -3,7 +3,7 @@
 It shares no code with `dra_scheduling.charges`. Call `assert_charges` in any test, inside a statement or outside.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from fractions import Fraction
 
@@ -41,6 +41,19 @@ def assert_charges(cluster: Cluster) -> None:
             assert 0 <= fixed <= staying <= min(charged, requested), about
             assert leaving <= charged <= staying + leaving, about
             assert recount.has_promises or charged == staying + leaving, about
+    _assert_sums(cluster)
+
+
+def _assert_sums(cluster: Cluster) -> None:
+    """Fail unless each figure of a parent without pods of its own is the sum over its children."""
+    charges, children = cluster.charges, defaultdict(list)
+    for queue in cluster.queues.attached:
+        for parent in cluster.queues.path(queue)[1:2]:
+            children[parent].append(queue)
+    for parent in children.keys() - {cluster.jobs.job_of(pod).queue for pod in cluster.placements.pods.values()}:
+        for figure in (charges.staying, charges.leaving, charges.charged, charges.requested, charges.non_preemptible):
+            total = sum((Counter(figure(child)) for child in children[parent]), Counter[str]())
+            assert Counter(figure(parent)) == total, (parent, figure.__name__)
 
 
 class _Recount:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
+from dra_cases.invariants import QUIET_CYCLES, SPARE_NODE, assert_consistent
 from dra_cases.recount import assert_charges
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
@@ -110,6 +111,20 @@ class VictimWorld(SilentReporter):
         started = replace(pod.status, phase="Running", start_time=time_of(self.now))
         self.put(replace(pod, spec=replace(pod.spec, node_name=request.spec.selected_node), status=started))
         self.remove(BindRequest, request.metadata.name)
+
+    def assert_consistent(self) -> None:
+        """Fail unless the loop's cluster is what the objects say."""
+        assert_consistent(self.scheduler.cluster, self.objects.values())
+
+    def assert_settled(self) -> None:
+        """Fail if ten more turns of the pending pods decide anything, or leave anything behind."""
+        before = self.requests, list(self.victims)
+        for _ in range(QUIET_CYCLES if self.scheduler.cluster.pending() else 0):
+            self.put(SPARE_NODE)
+            self.remove(type(SPARE_NODE), SPARE_NODE.metadata.name)
+            self.run(1)
+        assert (self.requests, self.victims) == before
+        self.assert_consistent()
 
     def _write(self, assignment: Assignment) -> None:
         pod, request = assignment.pod, bind_request(assignment)

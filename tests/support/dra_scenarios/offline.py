@@ -4,17 +4,15 @@ import json
 from collections.abc import Callable, Iterable
 from fnmatch import fnmatchcase
 
-from dra_builders import worlds
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
+from dra_cases.invariants import QUIET_CYCLES, SPARE_NODE, accounts, assert_consistent
 from dra_cases.recount import assert_charges
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
-from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read, write
@@ -22,7 +20,6 @@ from dra_simulator.launch.simulated_cluster import SimulatedCluster
 from dra_simulator.result import result_of
 from dra_simulator.simulate import simulation_of
 
-QUIET_CYCLES = 10
 Order = Callable[[list[Json]], Iterable[Json]]
 
 
@@ -38,38 +35,8 @@ class CheckedCluster(SimulatedCluster):
         return is_new
 
     def assert_consistent(self) -> None:
-        """Fail unless charges equal the ledger, no device is in two claims, and no trial has left anything."""
-        assert_charges(self.cluster)
-        allocations = filter(None, (claim.status.allocation for claim in self.api.of(ResourceClaim)))
-        taken = [(result.device_id, result.share_id) for one in allocations for result in one.devices.results]
-        assert len(taken) == len(set(taken)), taken
-        fresh = Cluster()
-        for value in self.api.objects.values():
-            fresh.apply(value)
-        lived, rebuilt = _accounts(self.cluster), _accounts(fresh)
-        assert lived == rebuilt, {key: (one, rebuilt[key]) for key, one in lived.items() if one != rebuilt[key]}
-
-
-def _accounts(cluster: Cluster) -> Json:
-    placements = cluster.placements
-    # The place of a moved pod is held by the loop, not by objects.
-    held = [one for source, one in cluster.ledger.held.items() if source.kind != "move"]
-    return {
-        "devices": {(one.holder, device) for one in held for device in one.everything},
-        "room": {
-            (node, uid): charge
-            for node in cluster.nodes
-            for uid, charge in placements.charges_on(node).items()
-            if placements.takes_room(uid)
-        },
-        "promises": {one.assignment.pod.key: (one.assignment.node, one.victims) for one in placements.promised()},
-        "charges": {
-            (queue, name): amount
-            for queue in cluster.queues.objects
-            for name, amount in cluster.charges.charged(queue).items()
-            if amount
-        },
-    }
+        """Fail unless the loop's cluster is what the objects say."""
+        assert_consistent(self.cluster, self.api.objects.values())
 
 
 class LibraryRun:
@@ -86,16 +53,15 @@ class LibraryRun:
 
     def assert_settled(self) -> None:
         """Fail if ten more cycles evict or bind anything, or if a charge outlives the pods."""
-        api, spare = self._played.api, read(worlds.node("spare", {"cpu": 0}))
+        api = self._played.api
         for _ in range(QUIET_CYCLES):
-            # A new node gives every pending pod another turn.
-            api.put(spare)
-            api.remove(spare)
+            api.put(SPARE_NODE)
+            api.remove(SPARE_NODE)
             observed = self._pass_time(Step())
             assert (observed.evicted, observed.bound) == ([], []), observed
         for pod in api.of(Pod):
             api.delete(pod)
-        assert _accounts(self._played.cluster)["charges"] == {}
+        assert accounts(self._played.cluster)["charges"] == {}
 
     def _change(self, step: Step) -> None:
         if step.restarts:

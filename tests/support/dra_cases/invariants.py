@@ -1,0 +1,81 @@
+"""What holds in every world with queues, gangs or victims. The runners of cases and scenarios check it."""
+
+from collections.abc import Callable, Collection, Sequence
+from random import Random
+from typing import TypeVar
+
+from dra_builders.shorthand import Json
+from dra_builders.worlds import node
+from dra_cases.gpu_clusters import cluster_with
+from dra_cases.recount import assert_charges
+from dra_cases.trials import state_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.state.assignments import Outcome
+from dra_scheduling.wire import KubernetesObject, read
+
+T = TypeVar("T")
+QUIET_CYCLES = 10
+SPARE_NODE = read(node("spare", {"cpu": 0}))
+"""Adding and removing it gives every pending pod another turn."""
+
+
+def shuffled(values: Sequence[T]) -> list[T]:
+    """Return the values in another order, the same in every run."""
+    return Random(0).sample(values, len(values))
+
+
+def checked_cycle(
+    cycle: Callable[[Cluster], Sequence[Outcome]], objects: Sequence[KubernetesObject], **measure: str
+) -> tuple[Cluster, Sequence[Outcome]]:
+    """Return a cluster of the objects after one cycle, and the outcomes; fail unless all invariants hold."""
+    cluster, other = cluster_with(objects, **measure), cluster_with(shuffled(objects), **measure)
+    outcomes = cycle(cluster)
+    assert_charges(cluster)
+
+    before = state_of(other), accounts(other)
+    with other.statement():
+        assert cycle(other) == outcomes, "the order of the input matters"
+    assert (state_of(other), accounts(other)) == before, "a rollback left something"
+
+    settled = state_of(cluster), accounts(cluster)
+    for _ in range(QUIET_CYCLES):
+        cycle(cluster)
+    assert (state_of(cluster), accounts(cluster)) == settled, "more cycles changed something"
+    return cluster, outcomes
+
+
+def assert_consistent(cluster: Cluster, objects: Collection[KubernetesObject]) -> None:
+    """Fail unless charges equal the ledger, no device is in two claims, and no trial has left anything."""
+    assert_charges(cluster)
+    allocations = filter(None, (one.status.allocation for one in objects if isinstance(one, ResourceClaim)))
+    taken = [result.device_id for one in allocations for result in one.devices.results if not result.share_id]
+    assert len(taken) == len(set(taken)), taken
+    fresh = Cluster(gpu=cluster.charges.gpu)
+    for value in objects:
+        fresh.apply(value)
+    lived, rebuilt = accounts(cluster), accounts(fresh)
+    assert lived == rebuilt, {key: (one, rebuilt[key]) for key, one in lived.items() if one != rebuilt[key]}
+
+
+def accounts(cluster: Cluster) -> Json:
+    """Return who holds which devices, room, promises and charges."""
+    placements = cluster.placements
+    # The place of a moved pod is held by the loop, not by objects.
+    held = [one for source, one in cluster.ledger.held.items() if source.kind != "move"]
+    return {
+        "devices": {(one.holder, device) for one in held for device in one.everything},
+        "room": {
+            (node, uid): charge
+            for node in cluster.nodes
+            for uid, charge in placements.charges_on(node).items()
+            if placements.takes_room(uid)
+        },
+        "promises": {one.assignment.pod.key: (one.assignment.node, one.victims) for one in placements.promised()},
+        "charges": {
+            (queue, name): amount
+            for queue in cluster.queues.objects
+            for name, amount in cluster.charges.charged(queue).items()
+            if amount
+        },
+    }
