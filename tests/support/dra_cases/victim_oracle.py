@@ -1,0 +1,225 @@
+"""Random full clusters with one pending job, and every set of victims that would do, found by trying them all.
+
+Room, charges and rights follow the documentation and share no code with the scheduler. Only the fair shares are given.
+"""
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from itertools import combinations, combinations_with_replacement
+from random import Random
+
+from dra_builders.shorthand import Json
+
+Pods = frozenset[str]
+PRIORITY, NON_PREEMPTIBLE = 9, 100
+OWN = "own"
+TREES = (
+    {},
+    {},
+    {OWN: "", "x": "", "y": ""},
+    {"left": "", OWN: "left", "x": "left", "y": ""},
+    {"left": "", "right": "", OWN: "left", "x": "right", "y": "right"},
+    {"top": "", "left": "top", "right": "top", OWN: "left", "x": "left", "y": "right"},
+)
+"""The parent of each queue."""
+
+
+class RandomCluster:
+    """Up to 6 nodes with 10 running pods. Each node publishes 4 devices, two on each of its NUMA nodes.
+
+    On `partitioned` nodes these are the halves of two cards. All nodes reach the devices of `wide` ones.
+    The job has `members` equal pods, which ask for `count` halves or cards; a pair must be on one NUMA node.
+    """
+
+    def __init__(self, dice: Random) -> None:
+        self.nodes = [f"n{number}" for number in range(dice.randint(1, 6))]
+        self.size, self.count = dice.choice(((1, 1), (1, 2), (1, 2), (1, 3), (2, 1)))
+        self.members, self.cpu = dice.choice((1, 1, 2, 3)), dice.randint(1, 3)
+        self.wide = {node for node in self.nodes if dice.random() < 0.1}
+        self.partitioned = {node for node in self.nodes if dice.random() < 0.4 * self.size}
+        self.spare_cpu = {node: dice.randint(0, 2) for node in self.nodes}
+        self.quotas = {name: _terms(dice, name) | {"parent": parent} for name, parent in dice.choice(TREES).items()}
+        self.budget = dice.randint(0, 2)
+        self.gang = Pods(f"p{number}" for number in dice.sample(range(10), dice.choice((0, 2, 3))))
+        self.gang_queue = self._queue(dice)
+        self.minimum = max(len(self.gang) - (self.gang_queue == OWN) * dice.randint(0, 1), 1)
+        self.pods: Json = {}
+        self.claims: Json = {}
+        free = {node: dice.sample(range(4), 4) for node in self.nodes}
+        for number in range(10):
+            node = self.nodes[number % len(self.nodes)]
+            self._add_pod(dice, f"p{number}", node, free[node])
+
+    def world(self) -> Json:
+        """Return the cluster in the shorthand."""
+        asked = {"name": "r", "count": self.count, "where": [f'device.attributes["a"].size == {self.size}']}
+        wants = {"requests": [asked], "match": [["a/numa", []]] if self.count == 2 else []}
+        job = {"priority": PRIORITY, "cpu": self.cpu, "wants": wants, "group": "high", "count": self.members}
+        return {
+            "nodes": {node: {"cpu": cpu} for node, cpu in self.cpu_without(Pods(self.pods)).items()},
+            "slices": [one for node in self.nodes for one in self._slices(node)],
+            "claims": self.claims,
+            "pods": {**self.pods, "h": job},
+            "groups": {
+                "low": {"min": self.minimum, "queue": self.gang_queue},
+                "high": {"min": self.members, "queue": OWN},
+            },
+            "budgets": {"b": self.budget},
+            "quotas": self.quotas,
+        }
+
+    def cpu_without(self, gone: Pods) -> dict[str, int]:
+        """Return the free cpu by node."""
+        free = dict(self.spare_cpu)
+        for name in gone:
+            free[self.pods[name]["runs"]] += self.pods[name]["cpu"]
+        return free
+
+    def path(self, queue: str) -> list[str]:
+        """Return the queue and its ancestors, the top one first."""
+        return [*self.path(self.quotas[queue]["parent"]), queue] if queue in self.quotas else []
+
+    def queues_of(self, pods: Pods) -> set[str]:
+        """Return the queues that the pods are in."""
+        return {self.pods[name]["queue"] for name in pods}
+
+    def _queue(self, dice: Random) -> str:
+        return dice.choice((OWN, "x", "x", "y")) if self.quotas else OWN
+
+    def _add_pod(self, dice: Random, name: str, node: str, free: list[int]) -> None:
+        pod = self.pods[name] = {"runs": node, "cpu": dice.randint(1, 3), "started": dice.randint(1, 99)}
+        pod |= {"priority": dice.choice((0, 0, 0, 0, 1, 1, 20, NON_PREEMPTIBLE)), "budget": dice.choice("bxxx")}
+        pod |= (
+            {"group": "low", "priority": 0, "queue": self.gang_queue}
+            if name in self.gang
+            else {"queue": self._queue(dice)}
+        )
+        shared = [
+            key for key in self.claims if (self.pods[key]["runs"], self.pods[key]["queue"]) == (node, pod["queue"])
+        ]
+        if shared and dice.random() < 0.4:
+            pod["claims"] = [key := dice.choice(shared)]
+            self.claims[key]["users"].append(name)
+        elif free:
+            held = [f"{node}/g{free.pop()}" for _ in range(min(dice.choice((1, 1, 2, 2, 3, 4)), len(free)))]
+            self.claims[name], pod["claims"] = {"has": held, "users": [name]}, [name]
+
+    def _slices(self, node: str) -> list[Json]:
+        small = [{"name": f"g{n}", "is": {"numa": n // 2, "size": 1}} for n in range(4)]
+        where = {"pool": node, "node": "all" if node in self.wide else node}
+        if node not in self.partitioned:
+            return [{**where, "devices": small}]
+        halves = [{**one, "draws": {f"c{n // 2}": {"m": 1}}} for n, one in enumerate(small)]
+        whole = [{"name": f"w{n}", "is": {"numa": n, "size": 2}, "draws": {f"c{n}": {"m": 2}}} for n in range(2)]
+        counters = [[f"c{n}", {"m": 2}] for n in range(2)]
+        return [{**where, "count": 2, "counters": counters}, {**where, "count": 2, "devices": halves + whole}]
+
+
+def _terms(dice: Random, queue: str) -> Json:
+    quotas = (0, 2, 4, 6, 9, 12) if queue in {OWN, "left", "top"} else (0, 0, 0, 1, 2, 4)
+    return {
+        "quota": dice.choice(quotas),
+        "limit": dice.randint(4, 12) if dice.random() < 0.15 else -1,
+        "weight": dice.choice((0, 1, 1, 3)),
+        "spec": {"priority": dice.choice((1, 1, 1, 2))},
+    }
+
+
+class VictimOracle:
+    """`irreducible` are the sets of whole units that make room, while none of their subsets does."""
+
+    def __init__(self, cluster: RandomCluster, shares: Mapping[str, float]) -> None:
+        self._cluster, self._shares = cluster, shares
+        self._demand = cluster.members * cluster.count
+        self._below = {
+            queue: Pods(name for name, pod in cluster.pods.items() if queue in cluster.path(pod["queue"]))
+            for queue in cluster.quotas
+        }
+        self.irreducible: list[Pods] = []
+        for gone in self._sets():
+            if not any(one <= gone for one in self.irreducible) and self._fits(gone):
+                self.irreducible.append(gone)
+
+    def keeps_budget(self, gone: Pods) -> bool:
+        """Whether the PodDisruptionBudget allows the set."""
+        return bool(sum(self._cluster.pods[name]["budget"] == "b" for name in gone) <= self._cluster.budget)
+
+    def keeps_rights(self, gone: Pods) -> bool:
+        """Whether the job may take these pods from their queues, judged by this set alone."""
+        cluster = self._cluster
+        preempted, own_path = gone & self._below.get(OWN, gone), cluster.path(OWN)
+        for queue in cluster.queues_of(gone - preempted):
+            own, other = next(pair for pair in zip(own_path, cluster.path(queue), strict=False) if pair[0] != pair[1])
+            if not self._may_reclaim(own, self._held(own, preempted) + self._demand, other, gone & self._below[other]):
+                return False
+        return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
+
+    def _may_reclaim(self, own: str, wanted: int, other: str, gone: Pods) -> bool:
+        *earlier, last = sizes = sorted(map(self._freed, self._jobs(gone)))
+        rest = self._held(other, gone)
+        if not all(sizes):
+            return False
+        if wanted <= self._quota(own):
+            return rest + last > self._quota(other)
+        ours, theirs = (max(self._quota(queue), self._shares[queue]) for queue in (own, other))
+        stays_ahead = wanted <= ours or wanted * theirs < rest * ours or (ours > 0 and not theirs)
+        return rest + last > theirs and all(rest + size > self._quota(other) for size in earlier) and stays_ahead
+
+    def _jobs(self, gone: Pods) -> set[Pods]:
+        """Return the victims in parts that go together, as a gang or as users of one claim."""
+        parts = {Pods((name,)) for name in gone}
+        for tied in (self._cluster.gang, *(claim["users"] for claim in self._cluster.claims.values())):
+            if joined := {part for part in parts if part.intersection(tied)}:
+                parts = (parts - joined) | {Pods().union(*joined)}
+        return parts
+
+    def _quota(self, queue: str) -> int:
+        terms = self._cluster.quotas[queue]
+        return int(terms["quota"] if terms["limit"] < 0 else min(terms["quota"], terms["limit"]))
+
+    def _freed(self, gone: Pods) -> int:
+        return sum(len(claim["has"]) for claim in self._cluster.claims.values() if gone.issuperset(claim["users"]))
+
+    def _held(self, queue: str, gone: Pods) -> int:
+        return self._freed(self._below[queue]) - self._freed(self._below[queue] & gone)
+
+    def _sets(self) -> Iterator[Pods]:
+        """Yield the sets that leave no gang below its minimum, the smallest first."""
+        cluster = self._cluster
+        names = [
+            name
+            for name, pod in cluster.pods.items()
+            if pod["priority"] < (PRIORITY if pod["queue"] == OWN else NON_PREEMPTIBLE)
+        ]
+        for size in range(len(names) + 1) if self._fits(Pods(names)) else ():
+            sets = map(Pods, combinations(names, size))
+            yield from (gone for gone in sets if not 0 < len(cluster.gang - gone) < cluster.minimum)
+
+    def _fits(self, gone: Pods) -> bool:
+        cluster = self._cluster
+        if any(
+            0 <= cluster.quotas[queue]["limit"] < self._held(queue, gone) + self._demand for queue in cluster.path(OWN)
+        ):
+            return False
+        cpu, free = cluster.cpu_without(gone), self._free_devices(gone)
+
+        def suffices(*places: tuple[str, int]) -> bool:
+            from_afar = [0, 0]
+            for place in set(places):
+                from_afar[place[1]] += max(places.count(place) * cluster.count - free[place], 0)
+            nodes = [node for node, _ in places]
+            has_cpu = all(nodes.count(node) * cluster.cpu <= cpu[node] for node in nodes)
+            return has_cpu and all(count <= free["all", numa] for numa, count in enumerate(from_afar))
+
+        places = [(node, numa) for node in cluster.nodes for numa in (0, 1) if suffices((node, numa))]
+        return any(suffices(*some) for some in combinations_with_replacement(places, cluster.members))
+
+    def _free_devices(self, gone: Pods) -> Counter[tuple[str, int]]:
+        """Return the devices that the job could use, by the node that reaches them and, for pairs, by NUMA node."""
+        cluster, free = self._cluster, Counter[tuple[str, int]]()
+        held = {one for claim in cluster.claims.values() if not gone.issuperset(claim["users"]) for one in claim["has"]}
+        for node in cluster.nodes if cluster.size == 1 else cluster.partitioned:
+            for numa in (0, 1):
+                halves = len({f"{node}/g{2 * numa}", f"{node}/g{2 * numa + 1}"} - held)
+                free["all" if node in cluster.wide else node, numa * (cluster.count == 2)] += halves // cluster.size
+        return free
