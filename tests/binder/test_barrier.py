@@ -55,6 +55,7 @@ def with_slow_member() -> GangWorld:
 
 
 def test_all_members_are_prepared_before_the_first_binding() -> None:
+    """U25 of kube-scheduler's tables, with the barrier in place of Permit."""
     world, phases = GangWorld(), []
     world.add_gang("abc")
     world.server.after_write = lambda _: phases.append(world.phases()) if world.bound() else None
@@ -130,6 +131,7 @@ def test_a_binding_that_the_cache_does_not_show_yet_commits_the_gang() -> None:
 
 
 def test_a_device_that_does_not_get_ready_fails_the_gang() -> None:
+    """The timeout of U25."""
     world = with_slow_member()
 
     world.finish()

@@ -1,10 +1,16 @@
-S5 a consolidation that fails leaves nothing behind:
+S5a a consolidation that fails leaves nothing behind:
   world:
-    nodes: {n1: {gpus: 5}, n2: {gpus: 3}}
+    nodes: {n1: {gpus: 4}, n2: {gpus: 3}}
     groups: {a: {min: 1}}
     pods: {a: {runs: {n1: 2, n2: 1}, gpus: 2, group: a, moves: true}}
   steps:
-    more than is idle: {pods: {three: {gpus: 3}}, waits: {three: 0/2 nodes}}
+    more than is idle: {pods: {three: {gpus: 3}}, waits: {three: 0/2 nodes}, charged: {default-queue: 6}}
+
+# In S5a counting refuses before any trial. With one more GPU, pods are moved by trial and put back.
+S5b so does one that fails after its trials:
+  like: S5a
+  world: {nodes: {n1: {gpus: 5}}}
+  steps:
     as much as is idle: {pods: {two: {gpus: 2}}, waits: {two: consolidation}, charged: {default-queue: 6}}
 
 S24 a promise outlasts a long termination and a restart:
@@ -84,7 +90,7 @@ S39a a dearer victim goes while the cheaper has not had its minimum runtime:
   world:
     nodes: {n1: {gpus: 2}}
     quotas: {default-queue: {spec: {preemptMinRuntime: 60s}}}
-    pods: {fresh: {runs: n1, started: 30}, dear: {runs: n1, started: 62, priority: 60}}
+    pods: {fresh: {runs: n1, started: 30}, dear: {runs: n1, started: 61, priority: 60}}
   steps:
     asks: {pods: {high: *high}, evicts: dear, binds: high@n1}
   # A slow machine must not use up the protection.
@@ -92,7 +98,7 @@ S39a a dearer victim goes while the cheaper has not had its minimum runtime:
 
 S39b after its minimum runtime the cheaper one goes:
   like: S39a
-  world: {pods: {fresh: {started: 62}}}
+  world: {pods: {fresh: {started: 61}}}
   steps:
     asks: {pods: {high: *high}, evicts: fresh, binds: high@n1}
   onServer: null

@@ -97,6 +97,24 @@ S23b the node of the claim has no room for the whole gang:
   steps:
     asks: {pods: *three, waits: {g-*: does not fit}, charged: {default-queue: 0}}
 
+S23c the claim of a group is allocated once, and a second group joins it:
+  world:
+    nodes: {n1: {gpus: 2, cpu: 3}, n2: {}}
+    claims: {c: [*gpu]}
+    native:
+      g: &claiming {schedulingPolicy: {gang: {minCount: 3}}, resourceClaims: [{name: c, resourceClaimName: c}]}
+      h: *claiming
+  steps:
+    first: {pods: &members {g: {count: 3, in: g, cpu: 1, claims: [c]}}, binds: 3 g-*@n1, charged: {default-queue: 1}}
+    the second waits: {pods: {h: {count: 3, in: h, cpu: 1, claims: [c]}}, waits: {h-*: does not fit}, charged: {default-queue: 1}}
+    and joins: {removes: [Pod/g-*], binds: 3 h-*@n1, charged: {default-queue: 1}}
+
+S23d the node of the group's claim has cpu for two of three:
+  like: S23c
+  world: {nodes: {n1: {cpu: 2}}}
+  steps:
+    asks: {pods: *members, waits: {g-*: does not fit}, charged: {default-queue: 0}}
+
 S27 an impossible gang gets a proof, and the jobs behind it get victims:
   world:
     nodes: {clear: {count: 9, gpus: 8}, held: {count: 3, gpus: 8}}

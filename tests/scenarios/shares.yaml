@@ -67,6 +67,7 @@ S33c a gang of five is above its share:
     asks: {pods: {g: {count: 5, group: g}}, waits: {g-*: fair share}, charged: {a: 8, b: 0}}
 
 # Queue a has a right to n2 only while its own pod is thought away, and that pod is not in the way.
+# The brute force for victims checks the same of every final set in random worlds.
 S34 a victim that would be put back justifies no other:
   world:
     nodes: {n1: {gpus: 1}, n2: {gpus: 2}, n3: {gpus: 1}}

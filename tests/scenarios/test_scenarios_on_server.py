@@ -1,5 +1,8 @@
+from collections.abc import Iterator
+
 import pytest
 
+from dra_cluster.apart import Apart
 from dra_cluster.fixtures import wait_until_free
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
@@ -7,11 +10,32 @@ from dra_scenarios.offline import LibraryRun
 from dra_scenarios.on_server import ServerRun
 from dra_scenarios.scenario import Scenario, Step, differences, scenarios
 
+SCENARIOS = scenarios("onServer")
 
-@pytest.mark.parametrize("scenario", scenarios("onServer"), ids=str)
+
+@pytest.fixture(scope="module")
+def both_roles(apart: Apart) -> Iterator[RunningOperator]:
+    operator = apart.operator("scenarios")
+    yield operator
+    operator.kill()
+
+
+@pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" not in one.world], ids=str)
 def test_on_an_api_server(
     world: World, scheduler: RunningOperator, binder: RunningOperator, scenario: Scenario
 ) -> None:
+    play(scenario, world, scheduler, binder)
+
+
+@pytest.mark.controlplane
+@pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" in one.world], ids=str)
+def test_on_a_server_with_pod_groups_of_kubernetes(
+    site: World, both_roles: RunningOperator, scenario: Scenario
+) -> None:
+    play(scenario, site, both_roles, both_roles)
+
+
+def play(scenario: Scenario, world: World, scheduler: RunningOperator, binder: RunningOperator) -> None:
     library = LibraryRun(scenario)
     *_, recounted = map(library.play, scenario.steps.values())
     steps = {**scenario.steps, "the status of queues is the sum over bound pods": Step(charged={**recounted.charged})}

@@ -22,6 +22,8 @@ cases:
   - "scheduling/victims/preemption.yaml::a disrupted pod is not counted again"
 - line: 277
   decidedOtherwise: There is no random sample of nodes. They are searched by a lower bound of their cost.
+  shownBy:
+  - "scheduling/victims/preemption.yaml::the best of many nodes is found without a sample"
 - line: 278
   shownBy: "scheduling/victims/preemption.yaml::a budget comes before priority"
 - line: 279
@@ -29,7 +31,11 @@ cases:
   - "scheduling/victims/preemption.yaml::fewer victims win, also with negative priorities"
   - "scheduling/victims/preemption.yaml::the smaller sum of priorities wins"
 - line: 280
-  decidedOtherwise: Any terminating pod is used before a new victim. A nomination ends with its node or its time.
+  decidedOtherwise: Any terminating pod is used before a new victim, whoever deleted it, since its place costs nothing.
+  shownBy:
+  - "scheduling/victims/preemption.yaml::a terminating pod is used before a new victim"
+  - "scheduling/victims/preemption.yaml::preemptionPolicy Never"
+  - "scheduling/victims/test_promise_lifecycle.py::test_a_pod_whose_promised_node_refuses_it_for_good_looks_for_other_victims"
 - line: 281
   shownBy:
   - "scheduling/victims/preemption.yaml::preemptionPolicy Never"
@@ -40,6 +46,9 @@ cases:
   - "scheduling/victims/preemption.yaml::a terminating pod is used before a new victim"
 - line: 283
   decidedOtherwise: A pod that is being bound is a victim only once it is bound. A nomination is withdrawn in memory.
+  shownBy:
+  - "scheduling/victims/test_promise_lifecycle.py::test_a_pod_that_is_being_bound_is_a_victim_only_afterwards"
+  - "scheduling/victims/test_promise_lifecycle.py::test_a_higher_priority_takes_over_a_nomination_and_its_victim"
 - line: 284
   shownBy: "scheduling/victims/preemption.yaml::a budget comes before priority"
 - line: 285

@@ -49,6 +49,7 @@ def test_an_entry_of_another_name_does_not_get_the_claim_of_the_group() -> None:
     [(255, 1, None), (254, 2, None), (254, 3, "ClaimConsumersFull"), (256, 1, "ClaimConsumersFull")],
 )
 def test_a_gang_waits_whole_for_a_claim_with_too_many_consumers(users: int, pods: int, reason: str | None) -> None:
+    """X13 of KAI's tables."""
     claims = {"c": {"has": ["p/d0"], "users": [f"u{number}" for number in range(users)]}}
     gang = {"groups": {"g": {"min": pods}}, "pods": {"p": members({"count": pods, "claims": ["c"]})}}
 

@@ -96,8 +96,11 @@ def test_a_member_that_the_minimum_does_without_is_told_why_it_waits() -> None:
 
 
 def test_a_lower_minimum_lets_a_gang_start() -> None:
+    """U24 of kube-scheduler's tables. Here a higher minimum gives a turn too, so that the reason stays true."""
     world = World(racks("1:a"), PAIR)
     assert world.reasons() == ["GangDoesNotFit"] * 2
+    world.add(*objects({"groups": {"g": {"min": 3}}}))
+    assert world.reasons() == ["GangIncomplete"] * 2
 
     world.add(*objects({"groups": {"g": {"min": 1}}}))
 

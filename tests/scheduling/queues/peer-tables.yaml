@@ -228,11 +228,14 @@ cpu:
   F22: ["6 | a q3; b q3 w0 | a1-3=1 b1-3=1 | a9=1", "- > -"]
   F23: ["1 | left; left/a; right q1 w0; right/b | b1=1 | a9=1", "- > -"]
   F24: ["1 | a q1 | a1=1 | a9=1p99", "a1 > a9"]
+  F26: ["6 | a q5 w10; r q1 w0.1; r/b w0.1 | a1-3=1p49 b1=1p49 | a9=5", "a1 a2 a3 > a9"]
+  F27: ["8 | a q5 w10; r q3 w0.1; r/b w0.1 | a1-3=1p49 b1=4p99 | a9=4", "a1 a2 a3 > a9"]
   F28: ["1 | a q1 w0; b | b1=1 | a9=1", "b1 > a9"]
   F29: ["1 | top q1 w0; top/a; b | b1=1 | a9=1", "b1 > a9"]
   F31: ["3 | a q1 w0; b q1 | a1=1 b1-2=1 | a9=1", "- > -"]
   F32: ["4 | a q1 w0; b w0 | b1-3=1 | a9=2", "b3 > a9"]
   F33: ["4 | a q1; b | b1-3=1 | a9=2", "b3 > a9"]
+  F34: ["8 | top q6 l6; top/x q1; top/a q5 w0; a/p q2; a/y q2 | p1=2 y1-2=2 x1-2=1 | p9=1", "x2 y2 > p9"]
   K1: ["6 | s q6 | s1=2p49 s2=2 s3=2p51 | s9=2p51", "s1 > s9"]
   K2: ["6 | s q6 | s1=2p49 s2=2 s3=2p51 | s9=3p51", "s1 s2 > s9"]
   K3: ["6 | s q6 | s1=3p49 s2=3 | s9=1p49", "- > -"]
@@ -298,8 +301,5 @@ otherwise:
   K27: ["as2 > bs9", "reclaim comes before preemption"]
   K28: ["- > -", "bs would exceed its share"]
   K35: ["b4 b5 > a9", "reclaim comes before preemption"]
-# Not played:
-#   F26, F27, F34  the table does not give the sizes of all queues and cohorts
-#   F30            flavors that a job may choose between
-#   K9, K15        turn on memory quotas that the table does not give
+# F30, K9 and K15 need two resources and are in ../victims/peers.yaml.
 # X4 is in test_reclaim_rights.py, X7 in test_queue_tree.py.

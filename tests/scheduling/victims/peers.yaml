@@ -1,5 +1,6 @@
 # Behaviours of kube-scheduler's PodGroup preemption (U) and of Volcano (W). Those about the placement of gangs
-# (U22, U23, U26, U27, U29 to U32, W25 to W27) are in ../gangs/catalogue.yaml.
+# (U22, U23, U26, U27, U29 to U32, W25 to W27) are in ../gangs/catalogue.yaml; U24, U25 and U28 are named in the
+# tests of the loop, the barrier and the status. At the end are KAI's min-runtime (X6) and Kueue's lines (F, K) with two resources.
 - name: U1 a lone pod before a member of a group
   nodes: &two {a: {cpu: 2}}
   native: &single {g: {disruptionMode: {single: {}}}}
@@ -59,9 +60,6 @@
   pods: {p1: *l, p2: {<<: *m, deleting: true}, h: *h}
   placed: [h]
 - {name: U21 Never on the group, nodes: *one, native: {own: {<<: *never, priority: 9}}, pods: {p1: *l, h: *own}, says: Never}
-- {name: U24 a changed minimum, decidedOtherwise: "Every change of a group gives its pods another turn, also a raised minimum."}
-- {name: U25 waiting at Permit, decidedOtherwise: "There is no Permit. A gang is decided at once, and the binder's barrier keeps it together."}
-- {name: U28 the condition of a group, decidedOtherwise: "It has no part in preemption; the writer of PodGroup status keeps it."}
 
 - name: W1 W21 within the limit
   nodes: &four {a: {gpus: 4}}
@@ -107,7 +105,23 @@
 - {name: W12 W13 the limit of the parent, nodes: *pair, quotas: {p: {limit: 1}, q: {spec: *child}}, pods: {h: *q, i: *q}, placed: [h]}
 - {name: W14 children above their parent, nodes: *gpu, quotas: {p: 1, q: {quota: 5, spec: *child}}, pods: {h: *q}, placed: [h]}
 - {name: W15 a closed queue, decidedOtherwise: A Queue has no state; a limit of 0 closes it., nodes: *gpu, quotas: {p: 0, q: {limit: 0}}, pods: {l: *p, h: *q}}
-- {name: W16 levels of reclaim, decidedOtherwise: "Two queues are compared where their paths part, as in KAI. There is no setting."}
+- name: W16 a leaf above its quota is safe in a department within its own
+  decidedOtherwise: &levels Two queues are compared where their paths part, as in KAI. There is no setting for the level.
+  nodes: *gpu
+  quotas: {left: 1, p: {parent: left}, q: 1}
+  pods: {l: *p, h: *q}
+  says: queue left has nothing above its quota
+- name: W16 a leaf within its quota pays for its department
+  decidedOtherwise: *levels
+  nodes: *gpu
+  quotas: {left: 0, p: {quota: 1, parent: left}, q: 1}
+  pods: {l: *p, h: *q}
+  victims: [l]
+- name: W16 but only after a sibling that is above its quota
+  nodes: *pair
+  quotas: {left: 1, p: {quota: 1, parent: left}, r: {parent: left}, q: 1}
+  pods: {l: {<<: *p, started: 1}, over: {<<: *p, queue: r}, h: *q}
+  victims: [over]
 - name: W17 nobody goes on a node that fails in the end
   nodes: {a: {cpu: 2}, b: {cpu: 1}}
   pods: {l1: *l, x: {runs: a, priority: 9, ports: [80]}, l2: {runs: b, priority: 5}, h: {priority: 9, ports: [80]}}
@@ -132,3 +146,45 @@
   pods: {h: &user {queue: p, claims: [c]}, i: *user}
   placed: [h, i]
 - {name: W24 a huge count, nodes: *gpu, quotas: {p: {limit: 1}}, pods: {l: *p, h: {<<: *ask, priority: 9, gpus: 9223372036854775807}}}
+
+- name: X6 within its min-runtime
+  nodes: *gpu
+  quotas: &minute {p: {spec: {preemptMinRuntime: 60s}}}
+  pods: {l: &fresh {<<: *p, started: 30}, h: &urgent {<<: *ask, priority: 9}}
+  says: min-runtime
+- {name: X6 after it, nodes: *gpu, quotas: *minute, pods: {l: {<<: *p, started: 61}, h: *urgent}, victims: [l]}
+- {name: X6 no start time, nodes: *gpu, quotas: *minute, pods: {l: {<<: *p, status: {startTime: null}}, h: *urgent}, victims: [l]}
+- name: X6 surplus has none
+  nodes: *pair
+  quotas: *minute
+  groups: {g: {min: 1, queue: p}}
+  pods: {l: {<<: *fresh, group: g, count: 2}, h: *urgent}
+  victims: [l-01]
+
+- name: F30 quota of one kind of device is reclaimed while another kind is borrowed
+  nodes: {a: {gpus: 3, has: {example.com/cheap: 6}}}
+  quotas: {p: 3, q: {spec: {deviceResources: [{name: example.com/cheap, deviceClasses: [b], quota: 6}]}}}
+  pods: {own: {<<: *p, gpus: 2}, cheap: {runs: a, queue: p, asks: {example.com/cheap: 5}}, l: {<<: *q, runs: a}, h: *ask}
+  victims: [l]
+- name: K9 a used-up quota of memory does not hinder a job that asks for none
+  nodes: &cohort {a: {cpu: 12, memory: 6G}}
+  quotas: &halves
+    p: &half {resources: {cpu: {quota: 6000, limit: 12000, overQuotaWeight: 1}, memory: {quota: 3000, limit: 6000, overQuotaWeight: 1}}}
+    q: *half
+  pods:
+    own: {runs: a, queue: p, cpu: 3, memory: 3G, priority: -1}
+    l: {runs: a, queue: q, cpu: 3}
+    m: {runs: a, queue: q, cpu: 6, priority: 1}
+    h: {queue: p, cpu: 3, memory: 0, priority: 1}
+  victims: [l]
+- name: K15 a job that borrows memory reclaims cpu
+  decidedOtherwise: Kueue lets a borrower evict only in its own queue. Here memory that nobody else wants is within the fair share.
+  nodes: *cohort
+  quotas: *halves
+  pods:
+    own: {runs: a, queue: p, cpu: 4}
+    big: &borrower {runs: a, queue: q, cpu: 5, priority: -1}
+    l1: {<<: *borrower, cpu: 1}
+    l2: {<<: *borrower, cpu: 1, started: 1}
+    h: {queue: p, cpu: 2, memory: 5G, priority: 1}
+  victims: [l2]

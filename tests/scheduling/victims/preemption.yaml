@@ -76,6 +76,10 @@
   pods: {l: {runs: a, volumes: [data]}, h: {priority: 9, volumes: [data], selector: {zone: z}}}
   victims: [l]
   placed: {h: b}
+- name: the best of many nodes is found without a sample
+  nodes: {n: {count: 120, cpu: 1}, z: {cpu: 1}}
+  pods: {m: {runs: {n-*: 1}, priority: 5}, l: {runs: z}, h: {priority: 9}}
+  victims: [l]
 - name: preemptionPolicy Never
   nodes: {a: {cpu: 1}}
   pods: {l: {runs: a}, h: {priority: 9, spec: {preemptionPolicy: Never}}}

@@ -77,6 +77,15 @@ def test_a_victim_that_never_ends_is_given_up_and_named() -> None:
     assert "terminating for too long (default/l)" in world.says["h"]
 
 
+@pytest.mark.parametrize("change", [{"closed": True}, {"taints": ["a=b:NoSchedule"]}], ids=["cordoned", "tainted"])
+def test_a_pod_whose_promised_node_refuses_it_for_good_looks_for_other_victims(change: Json) -> None:
+    other = {**LOW, "runs": "b", "priority": 1}
+    world = decided({"nodes": {"a": {"gpus": 1}, "b": {"gpus": 1}}, "pods": {**ONE["pods"], "m": other}})
+    add(world, nodes={"a": change})
+    world.run(2)
+    assert (world.victims, world.requests["h"].spec.selected_node) == (["l", "m"], "b")
+
+
 def test_a_promise_ends_with_its_node() -> None:
     world = decided(ONE)
     world.remove(Node, "a")

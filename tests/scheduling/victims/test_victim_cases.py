@@ -19,7 +19,7 @@ CASES = [case for file in sorted(Path(__file__).parent.glob("*.yaml")) for case 
 
 
 @pytest.mark.parametrize("direction", [1, -1], ids=["", "reversed"])
-@pytest.mark.parametrize("case", [one for one in CASES if "pods" in one], ids=lambda one: one["name"])
+@pytest.mark.parametrize("case", CASES, ids=lambda one: one["name"])
 def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     settings = msgspec.convert({"eviction": case.get("eviction", {})}, SchedulerSettings)
     world = VictimWorld(objects_of(case)[::direction], settings)

@@ -9,6 +9,7 @@ from contextlib import suppress
 from fnmatch import fnmatchcase
 
 from dra_builders.shorthand import Json, merged
+from dra_cluster.apart import group_api
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.play import admit, admitted
@@ -128,6 +129,8 @@ class ServerRun:
 
     def _create(self, body: Json) -> Json:
         world, name = self._world, body["metadata"]["name"]
+        if "schedulingPolicy" in body["spec"]:
+            body = {**body, "apiVersion": group_api()}
         made = world.create(body if body["kind"] == "Node" else merged(body, {"status": None}))
         if body["kind"] != "PodDisruptionBudget":
             return made

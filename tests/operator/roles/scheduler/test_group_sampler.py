@@ -132,6 +132,7 @@ def test_a_missing_group_counts_once_and_only_while_pods_wait() -> None:
 
 
 def test_a_group_of_kubernetes_stays_scheduled() -> None:
+    """U28 of kube-scheduler's tables."""
     before = KubernetesPodGroupStatus((Condition("PodGroupInitiallyScheduled", "True"),))
     report = Sampled(groups={"g": {"min": 3}}, pods={"p": TWO}).report
 
