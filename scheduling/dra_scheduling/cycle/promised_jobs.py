@@ -20,7 +20,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import OccupantState
-from dra_scheduling.victims.promises import expiry, is_void, promised
+from dra_scheduling.victims.promises import expiry, has_lost_node, is_void, promised
 from dra_scheduling.victims.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
 
@@ -44,10 +44,13 @@ class PromisedJobs:
         """Whether a promise has ended, so that other pods may fit."""
 
     def observe(self, value: KubernetesObject, now: float) -> None:
-        """Give a turn at once to pods whose last victim or claim is gone, or whose node is."""
+        """Give a turn at once to pods whose last victim or claim is gone, or whose node is lost."""
         placements = self._placements
         if isinstance(value, Node) and value.name not in self._cluster.nodes:
             due = [one for one in placements.promised() if one.assignment.node == value.name]
+        elif isinstance(value, Node):
+            here = filter(None, map(placements.promise_of, placements.charges_on(value.name)))
+            due = [one for one in here if has_lost_node(self._cluster, one)]
         elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim):
             waiting = placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
             due = [one for one in waiting if not placements.awaits_victims(one)]

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
@@ -72,10 +73,16 @@ def is_void(cluster: Cluster, promises: Sequence[Promise], now: float) -> bool:
     awaited = (uid for one in terms for uid in one.awaited if cluster.placements.takes_room(uid))
     return (
         not job.root.is_satisfied_above(leaves, counts + leaves)
-        or any(one.assignment.node not in cluster.nodes for one in promises)
+        or any(has_lost_node(cluster, one) for one in promises)
         or any(seconds_of(one.expires) <= now for one in terms)
         or not all(is_leaving(cluster, uid) for uid in awaited)
     )
+
+
+def has_lost_node(cluster: Cluster, promise: Promise) -> bool:
+    """Whether the promised node is gone, or refuses the pod whoever leaves: it was cordoned, tainted or relabeled."""
+    state = cluster.nodes.get(promise.assignment.node)
+    return state is None or static_refusal(promise.assignment.pod, state.node) is not None
 
 
 def is_leaving(cluster: Cluster, uid: str) -> bool:
