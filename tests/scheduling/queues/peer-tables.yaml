@@ -294,6 +294,7 @@ otherwise:
   F19: ["b1 > a9", "there is one strategy, and the lower priority goes first"]
   F25: ["c3 c4 c5 d5 e5 > a9", "the shares are 2 for c, 10 for l and 8 for r"]
   F32: ["- > -", "weight 0 gives no share above the quota"]
+  F34: ["- > -", "p would hold 3 with a share of 2.5; weight 0 keeps its parent at 5"]
   K17: ["d2 > c9", "quota is reclaimed whatever the priority"]
   K22: ["- > -", "equal priority is never preempted"]
   K23: ["- > -", "as would hold 10 with a share of 6"]
@@ -301,5 +302,8 @@ otherwise:
   K27: ["as2 > bs9", "reclaim comes before preemption"]
   K28: ["- > -", "bs would exceed its share"]
   K35: ["b4 b5 > a9", "reclaim comes before preemption"]
+# Pods that are evicted once the first victims have come back, and why.
+later:
+  F27: [b1-0, "a victim of a fits into a's quota, and quota is reclaimed whatever the priority"]
 # F30, K9 and K15 need two resources and are in ../victims/peers.yaml.
 # X4 is in test_reclaim_rights.py, X7 in test_queue_tree.py.
