@@ -13,6 +13,7 @@ from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read, write
@@ -61,6 +62,10 @@ class LibraryRun:
             assert (observed.evicted, observed.bound) == ([], []), observed
         for pod in api.of(Pod):
             api.delete(pod)
+        for claim in api.of(ResourceClaim):
+            if any(user.resource == "podgroups" for user in claim.status.reserved_for):
+                # It stays allocated, and charged, for as long as its group exists.
+                api.remove(claim)
         assert accounts(self._played.cluster)["charges"] == {}
 
     def _change(self, step: Step) -> None:
