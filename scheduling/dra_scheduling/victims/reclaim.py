@@ -87,7 +87,8 @@ class Reclaim(Rights):
         ]
         if not members:
             return VictimCharge(queue=queue, amounts=amounts, surplus=NO_AMOUNTS)
-        surplus = occupants_of(unit for unit in units_of(self._occupants, members) if unit.is_surplus)
+        parts = units_of(self._occupants, members)
+        surplus = occupants_of(unit for unit in parts if unit.is_surplus and not unit.is_substitute)
         return VictimCharge(queue=queue, amounts=amounts, surplus=self._freed(queue, surplus))
 
     def _freed(self, queue: str, pods: Sequence[Occupant]) -> Amounts:

@@ -46,6 +46,8 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
     occupants: tuple[Occupant, ...]
     tier: Tier
     is_surplus: bool = False
+    is_substitute: bool = False
+    """Whether it is surplus only in place of younger members."""
 
     @property
     def job(self) -> Job:
@@ -108,7 +110,7 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
 
 
 def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:
-    """Yield the youngest candidates as surplus for as long as the minimum holds, and the whole job for the others."""
+    """Yield the youngest candidates as surplus. For the others, yield substitutes and the whole job."""
     job = candidates[0].job
     if tier.state is OccupantState.NOMINATED:
         members = occupants.of(occupants.cluster.jobs.members(job))
@@ -118,9 +120,47 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
     if job.disruption is DisruptionMode.SINGLE and tier.state is OccupantState.RUNNING:
         yield from _units_of_tree(job.root, leaves, set(candidates), tier)
         return
+    youngest_first = _in_order(candidates)[::-1]
+    surplus = dict.fromkeys(_surplus(occupants, youngest_first))
+    yield from (Unit(pods, tier, is_surplus=True) for pods in surplus)
+    if surplus:
+        others = _each_alone(occupants, [one for one in youngest_first if (one,) not in surplus])
+        yield from (Unit(pods, tier, is_surplus=True, is_substitute=True) for pods in others if pods not in surplus)
+    if set(candidates).difference(*surplus):
+        yield Unit(_in_order(one for pods in leaves.values() for one in pods), tier)
+
+
+def beyond_surplus(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit]:
+    """Yield the surplus units that their gang cannot spare together with the earlier ones."""
+    by_job: dict[JobKey, list[Unit]] = {unit.job.key: [] for unit in units if unit.is_substitute}
+    for unit in units:
+        if unit.is_surplus and unit.job.key in by_job:
+            by_job[unit.job.key].append(unit)
+    for some in by_job.values():
+        pods = occupants_of(some)
+        spared = set[Occupant]().union(*filter(set(pods).issuperset, _surplus(occupants, pods)))
+        yield from (unit for unit in some if not spared.issuperset(unit.occupants))
+
+
+def _each_alone(occupants: Occupants, members: Sequence[Occupant]) -> list[tuple[Occupant, ...]]:
+    """Return what goes with each member that could be its job's only loss. Equal members are judged once."""
+    equal: dict[object, list[Occupant]] = {}
+    for one in members:
+        equal.setdefault((one.leaf, task_order(one.pod)), []).append(one)
+    found: list[tuple[Occupant, ...]] = []
+    for some in equal.values():
+        for pods in _surplus(occupants, some[:1]):
+            found += [pods] if pods[1:] else [(one,) for one in some]
+    return list(dict.fromkeys(found))
+
+
+def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tuple[Occupant, ...]]:
+    """Yield members in turn for as long as their job's minimum holds, each with the subgroup that it would break."""
+    job = members[0].job
+    leaves = occupants.groups[job.key]
     counts, gone = {name: len(pods) for name, pods in leaves.items()}, set[Occupant]()
-    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(candidates[0])
-    for one in reversed(_in_order(candidates)) if has_surplus and job.root.is_satisfied(counts) else ():
+    has_surplus = job.disruption is DisruptionMode.MINIMUM and occupants.has_other_members(members[0])
+    for one in members if has_surplus and job.root.is_satisfied(counts) else ():
         broken = _broken_by(job.root, counts, one.leaf)
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue
@@ -128,9 +168,7 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
         for other in together - gone:
             counts[other.leaf] -= 1
         gone |= together
-        yield Unit(_in_order(together), tier, is_surplus=True)
-    if not gone.issuperset(candidates):
-        yield Unit(_in_order(one for pods in leaves.values() for one in pods), tier)
+        yield _in_order(together)
 
 
 def _units_of_tree(

@@ -17,13 +17,14 @@ from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.rights import Consolidate, Rights
 from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.victims.trials import Trials
-from dra_scheduling.victims.units import FREE, Cost, Unit, cost_of, occupants_of
+from dra_scheduling.victims.units import FREE, Cost, Unit, beyond_surplus, cost_of, occupants_of
 from dra_scheduling.victims.victim_candidates import Candidates, Domain
 
 COMPARED_DOMAINS = 8
 """The search ends after so many domains with a solution, even if the bounds leave room for a better one."""
 UNIT_STEPS = 10
 SHOWN = 4
+OF_MINIMUM = "needed for the minimum of their gang"
 NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
 NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not all go", wake=ClusterEvent.ROOM)
 
@@ -66,7 +67,7 @@ class VictimSearch:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
         self._candidates = Candidates(occupants, preemptor, rights.tiers)
         self._protections = Protections(occupants, preemptor, rights, now)
-        self._on = occupants.on
+        self._occupants, self._on = occupants, occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
@@ -109,6 +110,15 @@ class VictimSearch:
         search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds)
         units = self._by_budgets(self._protections.unprotected(self._candidates.units(bounds[0].nodes)))
         self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
+        usual = [unit for unit in units if not unit.is_substitute]
+        found = self._among(search, usual, nodes, least)
+        if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
+            return found
+        # Before a whole job goes, elastic gangs may lose other members than their youngest.
+        other = self._among(search, units, nodes, least)
+        return min((one for one in (found, other) if isinstance(one, Victims)), key=lambda one: one.cost, default=other)
+
+    def _among(self, search: DomainSearch, units: list[Unit], nodes: Domain, least: Cost) -> Victims | Refusal:
         if bound := search.unmet_bound(units):
             return bound.shortage()
         if not units:
@@ -172,9 +182,10 @@ class VictimSearch:
         return None
 
     def _offenders(self, units: Sequence[Unit]) -> dict[Unit, str]:
-        paid = [unit for unit in units if unit.tier != FREE]
+        found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
+        paid = [unit for unit in units if unit.tier != FREE and unit not in found]
         violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
-        found = {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
+        found |= {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
         return found | dict(self._rights.unjustified([unit for unit in paid if unit not in found]))
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
