@@ -9,7 +9,7 @@ TOOLS := PYTHONPATH=$(CURDIR)/tests/support
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit e2e node lint fmt bench oracle upstream-tests answers run control-plane clean
+.PHONY: help sync lock demo test test-unit e2e node lint fmt bench brute-force oracle upstream-tests answers run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -66,6 +66,11 @@ fmt: sync ## rewrite what ruff can mend
 
 bench: control-plane ## measure speed and memory beside kube-scheduler (ONLY=decisions,pod-rules,binds,binds-plain,binds-spread,binds-anti-affinity,start-up,operator-memory,allocator,candidates,planning,disruption,gate,queues,gangs,victims)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(BENCH)
+
+brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario at full size
+	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \
+		tests/scheduling/victims tests/scheduling/gangs tests/scheduling/queues tests/scenarios/test_scenarios.py \
+		-k "brute_force or rational_solver or S27" $(PYTEST_ARGS)
 
 oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)
 	@$(TOOLS) $(PY) -m dra_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)

@@ -24,6 +24,7 @@ def both_roles(apart: Apart) -> Iterator[RunningOperator]:
 def test_on_an_api_server(
     world: World, scheduler: RunningOperator, binder: RunningOperator, scenario: Scenario
 ) -> None:
+    wait_until_free(world, scheduler)
     play(scenario, world, scheduler, binder)
 
 
@@ -39,7 +40,6 @@ def play(scenario: Scenario, world: World, scheduler: RunningOperator, binder: R
     library = LibraryRun(scenario)
     *_, recounted = map(library.play, scenario.steps.values())
     steps = {**scenario.steps, "the status of queues is the sum over bound pods": Step(charged={**recounted.charged})}
-    wait_until_free(world, scheduler)
     world.driver = "a"
 
     run = ServerRun(scenario, world, scheduler, binder)

@@ -202,6 +202,7 @@ def play(seed: int) -> Iterator[bool]:
 def test_a_gang_is_placed_exactly_if_there_is_a_placement() -> None:
     found = Counter(is_placed for seed in range(WORLDS) for is_placed in play(seed))
 
+    print(f"{found[True]} gangs placed, {found[False]} impossible")  # noqa: T201 - the figures of the long run
     assert min(found[True], found[False]) > WORLDS // 2
 
 

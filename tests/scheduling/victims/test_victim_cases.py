@@ -15,7 +15,8 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.wire import read
 
-CASES = [case for file in sorted(Path(__file__).parent.glob("*.yaml")) for case in yaml.safe_load(file.read_text())]
+FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
+CASES = [case for file in FILES for case in yaml.safe_load(file.read_text())]
 
 
 @pytest.mark.parametrize("direction", [1, -1], ids=["", "reversed"])

@@ -37,6 +37,7 @@ def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> 
         "gang evicted": cluster.gang and cluster.gang <= victims,
         "surplus evicted": cluster.gang & victims and cluster.gang - victims,
         "reclaimed": others,
+        "reclaimed with preemption": others and OWN in cluster.queues_of(victims),
         "reclaimed from another department": any(cluster.path(one)[:-1] != cluster.path(OWN)[:-1] for one in others),
         "a set ruled out by the budget": not all(map(oracle.keeps_budget, oracle.irreducible)),
         "a set ruled out by shares": not all(map(oracle.keeps_rights, oracle.irreducible)),
@@ -59,8 +60,7 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
     if not victims:
         assert not allowed or "no victims found in" in world.says["h-00"], (seed, allowed, world.says["h-00"])
         return "missed" if allowed else "impossible"
-    assert victims in oracle.irreducible, (seed, victims)
-    assert victims in allowed, (seed, victims)
+    assert oracle.solutions_within(victims) == [victims], seed
     world.finish_evictions()
     world.run()
     assert (len(world.placed), sorted(world.victims)) == (cluster.members, sorted(victims)), (seed, world.says)

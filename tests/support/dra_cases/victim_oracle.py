@@ -13,7 +13,7 @@ from dra_builders.shorthand import Json
 Pods = frozenset[str]
 PRIORITY, NON_PREEMPTIBLE = 9, 100
 OWN = "own"
-TREES = (
+TREES: tuple[dict[str, str], ...] = (
     {},
     {},
     {OWN: "", "x": "", "y": ""},
@@ -139,6 +139,11 @@ class VictimOracle:
         for gone in self._sets():
             if not any(one <= gone for one in self.irreducible) and self._fits(gone):
                 self.irreducible.append(gone)
+
+    def solutions_within(self, pods: Pods) -> list[Pods]:
+        """Return the allowed subsets that make room. A pod of the job's own queue may be needed for the share alone."""
+        sets = (one for one in self._sets() if one <= pods)
+        return [one for one in sets if self.keeps_budget(one) and self.keeps_rights(one) and self._fits(one)]
 
     def keeps_budget(self, gone: Pods) -> bool:
         """Whether the PodDisruptionBudget allows the set."""

@@ -57,6 +57,9 @@ class ServerRun:
         self._binder.resume()
         for pod in sorted(self._pods(), key=lambda pod: "nodeName" in pod["spec"]):
             self._world.remove(PODS, pod["metadata"]["name"])
+        for claim in self._world.api.items(CLAIMS, namespace=self._world.namespace):
+            if any(user["resource"] == "podgroups" for user in claim["status"].get("reservedFor", ())):
+                self._world.purge(CLAIMS, claim["metadata"]["name"])
         self._world.leave()
 
     def _change(self, step: Step) -> None:
