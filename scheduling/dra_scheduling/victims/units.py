@@ -1,5 +1,6 @@
 """Units, the pods that are evicted together, and what a set of them costs."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -140,6 +141,19 @@ def beyond_surplus(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit
         pods = occupants_of(some)
         spared = set[Occupant]().union(*filter(set(pods).issuperset, _surplus(occupants, pods)))
         yield from (unit for unit in some if not spared.issuperset(unit.occupants))
+
+
+def counted_units(occupants: Occupants, units: Sequence[Unit]) -> Iterator[Unit]:
+    """Yield the units for an upper bound: of a flat gang's equal members on a node, no more than it can spare."""
+    taken = Counter[object]()
+    for unit in units:
+        one, job = unit.occupants[0], unit.job
+        if unit.is_surplus and not job.root.children:
+            key = job.key, one.node, frozenset(one.gain.items())
+            taken[key] += 1
+            if taken[key] > len(occupants.groups[job.key][one.leaf]) - job.root.minimum:
+                continue
+        yield unit
 
 
 def _each_alone(occupants: Occupants, members: Sequence[Occupant]) -> list[tuple[Occupant, ...]]:

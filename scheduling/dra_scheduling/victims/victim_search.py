@@ -17,7 +17,7 @@ from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.rights import Consolidate, Rights
 from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.victims.trials import Trials
-from dra_scheduling.victims.units import FREE, Cost, Unit, beyond_surplus, cost_of, occupants_of
+from dra_scheduling.victims.units import FREE, Cost, Unit, beyond_surplus, cost_of, counted_units, occupants_of
 from dra_scheduling.victims.victim_candidates import Candidates, Domain
 
 COMPARED_DOMAINS = 8
@@ -114,6 +114,8 @@ class VictimSearch:
         found = self._among(search, usual, nodes, least)
         if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
             return found
+        if not isinstance(found, Victims) and (bound := search.unmet_bound(counted_units(self._occupants, units))):
+            return bound.shortage()
         # Before a whole job goes, elastic gangs may lose other members than their youngest.
         other = self._among(search, units, nodes, least)
         return min((one for one in (found, other) if isinstance(one, Victims)), key=lambda one: one.cost, default=other)

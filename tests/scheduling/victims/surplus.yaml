@@ -26,6 +26,12 @@
   pods: &three {<<: *pods, h: {priority: 9, gpus: 3}}
   victims: [big, old, young]
 - {name: a protected minimum stays whole, nodes: *node, groups: *elastic, quotas: *protected, pods: *three, says: min-runtime}
+- name: too little surplus among equal members is a proof
+  nodes: {a: {gpus: 3}}
+  groups: *elastic
+  quotas: *protected
+  pods: {<<: *pods, big: *member}
+  says: "every allowed victim gone: Insufficient devices (at most 1 of 2"
 - name: an older subgroup goes in place of the youngest
   nodes: *node
   groups: {g: {minGroups: 1, subgroups: {x: {min: 2}, y: {min: 1}}}}
