@@ -59,6 +59,12 @@ each rack has its own verdict:
   run: explain pod j-0 -f
   job: *large
   says: 'r2 +does not fit: in the rack, there is room for 2 of 3'
+full racks are not said to lack their label:
+  run: simulate
+  nodes: {outside: {gpus: 4}}
+  pods: {busy: {runs: {a: 1, b: 1}, gpus: 2, queue: team}}
+  job: *large
+  says: 'does not fit: no node in any rack can take its pods'
 a job without a PodGroup goes by its owner:
   run: explain pod j-0 -f
   says: 'Job default/j: queue team'

@@ -16,6 +16,7 @@ from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.jobs.kubernetes_trees import object_of
+from dra_scheduling.jobs.membership import NOT_CREATED
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -117,7 +118,9 @@ def _refused(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) 
         if outcome is not None and outcome.pod.metadata.uid == pod.metadata.uid:
             has_reason = outcome.reasons and not isinstance(outcome, Nominated)
             reason = outcome.reasons[0].reason if has_reason else type(outcome).__name__
-            return Condition(SCHEDULED, "False", reason, outcome.message)
+            # The group exists by now, and the pod is about to be decided again.
+            if reason != NOT_CREATED:
+                return Condition(SCHEDULED, "False", reason, outcome.message)
     return Condition(SCHEDULED, "False", PENDING, "no decision yet")
 
 

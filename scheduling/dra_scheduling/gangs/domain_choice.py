@@ -9,7 +9,7 @@ from dra_scheduling.gangs.member_view import MemberView
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, Shortfall
 from dra_scheduling.gangs.topology_domains import DomainPath, Levels, enclosing, nodes_in, paths_of
-from dra_scheduling.topology.node_sets import NodeMask
+from dra_scheduling.topology.node_sets import NodeMask, Partition
 
 CLOSEST = "that comes closest"
 
@@ -37,11 +37,15 @@ def scopes_of(gang: PartialGang, group: Shortfall, levels: Levels, outer: NodeSc
             title = _title(group, levels, path) if path else outer.title
             yield NodeScope(nodes, title, group if len(path) < levels.preferred else outer.packed)
     if len(seen) == 1:
-        which = f"subgroup {group.name}" if group.name else "it"
-        gang.miss(
-            f"no node that takes its pods has the topology labels that {which} requires ({', '.join(levels.labels)})",
-            group.main_kind,
-        )
+        gang.miss(_no_domain(gang, group, levels), group.main_kind)
+
+
+def _no_domain(gang: PartialGang, group: Shortfall, levels: Levels) -> str:
+    """Return why there is no domain to try: none exists, or all are full or refuse the pods."""
+    level, owner = levels.labels[levels.required - 1], f"for subgroup {group.name}, " if group.name else ""
+    if any(gang.cluster.topology.nodes.table(Partition(level, levels.labels)).members.values()):
+        return f"{owner}no node in any {level} can take its pods"
+    return f"{owner}no node has the topology labels that it requires ({', '.join(levels.labels)})"
 
 
 def nearest_nodes(gang: PartialGang, view: MemberView, scope: NodeScope, pods: int) -> Iterator[NodeMask]:

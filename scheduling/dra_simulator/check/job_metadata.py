@@ -67,6 +67,8 @@ def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) 
             yield warning(path, f'"{value}" is ignored: expected a duration with a unit, such as 5m')
         case "priority_class":
             yield from priority_class_remarks(value, path, classes)
+        case _:
+            pass
 
 
 @lru_cache(maxsize=1024)

@@ -66,8 +66,8 @@ def evicted(events: Iterable[Json], count: int) -> Finding:
 
 
 def _lab() -> Iterator[Json]:
-    # Once there is a Queue, the pods of the earlier scenes need one too.
-    yield queue(DEFAULT_QUEUE, {"quota": -1})
+    # Once there is a Queue, the pods of the earlier scenes need one too. Their nodes have 24 GPUs.
+    yield queue(DEFAULT_QUEUE, {"quota": 24})
     yield from (queue(name, {"quota": QUOTA}) for name in (BORROWER, OWNER))
     for name in NODES:
         yield merged(objects.node(name), {"metadata": {"labels": LAB}})

@@ -131,6 +131,16 @@ def test_a_missing_group_counts_once_and_only_while_pods_wait() -> None:
     assert waiting() == before
 
 
+def test_a_group_that_comes_after_its_pods_is_not_reported_as_missing() -> None:
+    sampled = Sampled(pods={"p": TWO})
+
+    for value in objects({"groups": {"g": {"min": 2}}}):
+        sampled.loop.observe(ObjectChanged(value), 11)
+    sampled.sampler.run(11)
+
+    assert sampled.report.scheduled.reason == "Pending"
+
+
 def test_a_group_of_kubernetes_stays_scheduled() -> None:
     """U28 of kube-scheduler's tables."""
     before = KubernetesPodGroupStatus((Condition("PodGroupInitiallyScheduled", "True"),))
