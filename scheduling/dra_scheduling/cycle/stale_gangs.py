@@ -69,8 +69,7 @@ class StaleGangs:
             job = self._cluster.jobs.group_of(pod) if pod.spec.node_name else None
             if job is not None and self._grace_of(job) < math.inf:
                 self._changed[job.key] = self.now
-                self._due[job.key] = min(self._due.get(job.key, math.inf), self.now + LOOK_SECONDS)
-                self._next = min(self._next, self._due[job.key])
+                self._look_by(job.key, self.now + LOOK_SECONDS)
                 if has_completed(pod):
                     self._completing.add(job.key)
 
@@ -95,6 +94,21 @@ class StaleGangs:
     def _grace_of(self, job: Job) -> float:
         return math.inf if self._grace is None or not job.is_gang else grace_of(job, self._grace)
 
+    def _look_by(self, key: JobKey, when: float) -> None:
+        self._due[key] = min(self._due.get(key, math.inf), when)
+        self._next = min(self._next, when)
+
+    def _lacking(self, job: Job, bound: Sequence[Pod]) -> dict[str, list[Pod]]:
+        """Return the stale parts whose clock runs. A replacement may need the name or devices of a terminating pod."""
+        jobs = self._cluster.jobs
+        parts = stale_parts(jobs, job, bound)
+        running = [pod for pod in jobs.members(job) if pod.spec.node_name and not pod.is_finished] if parts else []
+        leaving = [pod for pod in running if seconds_of(pod.metadata.deletion_timestamp) > self.now]
+        if not leaving:
+            return parts
+        self._look_by(job.key, min(seconds_of(pod.metadata.deletion_timestamp) for pod in leaving))
+        return {part: parts[part] for part in stale_parts(jobs, job, [*bound, *leaving]) if part in parts}
+
     def _look_at(self, key: JobKey) -> Iterator[StaleGang]:
         del self._due[key]
         jobs, before, changed = self._cluster.jobs, self._since.pop(key, {}), self._changed.pop(key, self.now)
@@ -105,12 +119,12 @@ class StaleGangs:
         if job is None or key in self._completing or (grace := self._grace_of(job)) == math.inf:
             return
         # Only a Binding stops the clock: a member whose binds fail again and again must not restart it.
-        parts = stale_parts(jobs, job, [pod for pod in placed if pod.spec.node_name])
+        parts = self._lacking(job, [pod for pod in placed if pod.spec.node_name])
         if not parts or any(pod.spec.scheduler_name not in self._cluster.scheduler_names for pod in placed):
             return
         self._since[key] = {part: before.get(part, changed) for part in parts}
         ends = {part: since + grace for part, since in self._since[key].items()}
-        self._due[key] = min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values())
+        self._look_by(key, min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values()))
         # A part is spared if members that are being bound, or that wait for victims or new nodes, will complete it.
         promised = [pod for pod in jobs.members(job) if self._cluster.placements.promise_of(pod.metadata.uid)]
         promised += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})

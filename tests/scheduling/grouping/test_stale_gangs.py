@@ -21,9 +21,11 @@ RESUMED_AT = 40
 
 
 def event(case: Json, name: str, what: str) -> ObjectChanged | ObjectRemoved:
-    phase = {"gone": "Running", "stopped": "Succeeded"}.get(what, what)
+    phase = {"gone": "Running", "terminating": "Running", "stopped": "Succeeded"}.get(what, what)
     said = {"group": f"g/{case['pods'][name]}", "runs": "n", "deleting": what == "stopped", "status": {"phase": phase}}
     said["spec"] = {"schedulerName": case.get("scheduler", "dra-scheduler"), **case.get("spec", {})}
+    if what == "terminating":
+        said["metadata"] = {"deletionTimestamp": "1970-01-01T00:02:00Z"}
     (pod,) = (one for one in objects({"pods": {name: said}}) if isinstance(one, Pod))
     return ObjectRemoved(pod) if what == "gone" else ObjectChanged(pod)
 
