@@ -143,7 +143,10 @@ class JobTurns:
         refused = refused_among(self.cluster, found)
         if not self._may_evict(refused, now):
             return found, steps
-        searched, more = self._preemption.search(refused, now, budget.is_late)
+        if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
+            searched, more = self._preemption.delayed(refused, end), 0
+        else:
+            searched, more = self._preemption.search(refused, now, budget.is_late)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
     def _may_evict(self, refused: Sequence[Refused], now: float) -> bool:

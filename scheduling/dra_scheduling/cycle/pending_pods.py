@@ -7,7 +7,7 @@ from msgspec import field
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_nodes import with_failure
-from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue
+from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue, backoff
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
@@ -16,6 +16,9 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
 from dra_scheduling.wire import KubernetesObject
+
+EVICTION_BACKOFFS = 30
+LONGEST_EVICTION_PAUSE = 3_600.0
 
 
 class PendingState(Value, frozen=True, kw_only=True):
@@ -114,6 +117,13 @@ class PendingPods:
         """Let a pod back off whose decision could not be written, if it is still there."""
         if self._is_there(key, uid):
             self.queue.failed(uid, 1, now)
+
+    def evicts_from(self, pod: Pod) -> float:
+        """Return from when on the pod may evict. Each bind that fails lets its victims back in, to be evicted again."""
+        request, failures = self._failed.get(pod.key), self.queue.failures_of(pod.metadata.uid)
+        if request is None or request.spec.promise is not None or failures.count <= 1:
+            return 0.0
+        return failures.last + min(EVICTION_BACKOFFS * backoff(failures.count), LONGEST_EVICTION_PAUSE)
 
     def _retry_regrouped(self, now: float) -> None:
         if self._regrouped:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.messages import is_tied_to_plan
@@ -72,6 +73,12 @@ class Preemption:
             return refused, result.steps
         told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
         return told, result.steps
+
+    def delayed(self, refused: Sequence[Refused], end: float) -> Sequence[Outcome]:
+        """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
+        self.promises.retries[refused[0].pod.metadata.uid] = end
+        why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
+        return [replace(one, message=f"{one.message}; {why}") for one in refused]
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:

@@ -183,6 +183,10 @@ class SchedulingQueue:
         if entry is not None:
             self._hold(uid, entry, failures.until)
 
+    def failures_of(self, uid: str) -> BindFailures:
+        """Return how often the binds of the pod have failed."""
+        return self._failures.get(uid, NO_FAILURES)
+
     def settle(self, outcome: Outcome | Nominated, now: float) -> None:
         """Put a pod that was taken where its outcome says."""
         uid = outcome.pod.metadata.uid

@@ -22,7 +22,7 @@ class PlannedPlacement(msgspec.Struct, frozen=True):
     def is_ended_by(self, pod: Pod) -> bool:
         """Whether this state of the pod replaces the decision: no BindRequest follows a nomination or a plain pod."""
         if self.promise is not None:
-            return bool(pod.spec.node_name) or pod.metadata.is_deleting
+            return bool(pod.spec.node_name) or pod.metadata.is_deleting or pod.is_finished
         return bool(pod.spec.node_name) and self.assignment.is_plain
 
     def is_followed_by(self, request: BindRequest) -> bool:
@@ -95,7 +95,7 @@ class Plans:
                 self.set(uid, None)
         elif plan is None or plan.is_written_as(before):
             is_new = before is None or before.spec != request.spec
-            if is_new and not (pod.spec.node_name or pod.metadata.is_deleting):
+            if is_new and not (pod.spec.node_name or pod.metadata.is_deleting or pod.is_finished):
                 assignment = _assignment_of(pod, request)
                 self.set(uid, PlannedPlacement(assignment, request, as_promise(assignment)))
 

@@ -124,6 +124,29 @@ def test_a_gang_that_is_half_evicted_gets_no_new_member_unless_the_rest_stays() 
     assert world.placed == {"new": "b"}
 
 
+def test_a_pod_that_has_failed_has_no_promise_also_after_a_restart() -> None:
+    world = decided(ONE)
+    add(world, pods={"h": {**HIGH, "phase": "Failed"}})
+    for one in (world, VictimWorld(list(world.objects.values()))):
+        assert not one.scheduler.cluster.placements.promised()
+
+
+def test_a_pod_that_can_never_be_bound_evicts_less_and_less_often() -> None:
+    world, evicted_at = decided({"nodes": {"a": {"cpu": 1}}, "pods": {"l": {"runs": "a"}, "h": {"priority": 9}}}), []
+    for second in range(0, 600, 10):
+        if world.victims:
+            evicted_at.append(second)
+            world.finish_evictions()
+            world.victims.clear()
+            world.run()
+            world.put(replace(world.requests["h"], status=BindRequestStatus(phase=FAILED, failed_attempts=1)))
+            add(world, pods={f"l-{second}": {"runs": "a"}})
+        world.run(10)
+
+    assert evicted_at == [0, 10, 70, 190, 430]
+    assert "preemption: delayed until" in world.says["h"]
+
+
 def test_a_higher_priority_takes_over_a_nomination_and_its_victim() -> None:
     world = decided(ONE)
     add(world, pods={"top": {**HIGH, "priority": 20}})
