@@ -85,3 +85,18 @@ def test_ports_and_anti_affinity_are_held_too(moved: Json, rival: Json, winner: 
         world.run()
     world.run(90)
     assert world.placed == {"h": "b", winner: "a"}
+
+
+@pytest.mark.parametrize(("seconds", "placed"), [(0, {"h": "b"}), (90, {"h": "b", "rival": "a"})])
+def test_a_held_place_counts_for_topology_spread(seconds: int, placed: Json) -> None:
+    """Only node a has the cpu for the rival, and with the held place it would be two pods ahead of b."""
+    nodes = {"a": {"gpus": 1, "cpu": 8}, "b": {"gpus": 2, "cpu": 4}}
+    pods = {"l": {**WEB, "gpus": 1, "moves": True, "runs": "b"}, "h": {"gpus": 2}}
+    world = VictimWorld(objects_of({"nodes": nodes, "pods": pods, "quotas": {"default-queue": 8}}))
+    world.run()
+    world.finish_evictions()
+    spread = {"topologySpreadConstraints": [{**TERM, "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}]}
+    world.put(*objects_of({"pods": {"rival": {**WEB, "cpu": 6, "spec": spread}}}))
+    world.run()
+    world.run(seconds)
+    assert world.placed == placed
