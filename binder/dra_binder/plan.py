@@ -87,6 +87,8 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
     volumes: tuple[PlannedVolume, ...] = ()
     group: GroupClaims | None = None
+    decision: str = ""
+    """Differs for each decision of the scheduler. The members of a gang share it."""
 
     def consumer_of(self, claim: ResourceClaim) -> ResourceClaimConsumerReference:
         """Return whom the claim is to be reserved for: the pod, or its PodGroup."""
@@ -179,6 +181,7 @@ def make_plan(request: BindRequest, pod: Pod) -> Plan | Stop:
         extended=spec.extended_resource_claim_allocation,
         volumes=volumes,
         group=spec.group_claims,
+        decision=spec.gang.id if spec.gang else f"{request.metadata.uid}/{request.metadata.generation}",
     )
 
 

@@ -37,6 +37,10 @@ class Claims(Protocol):
         """Set the finalizers and nothing else."""
         ...
 
+    async def annotate(self, claim: ResourceClaim, name: str, value: str) -> ResourceClaim:
+        """Set one annotation and nothing else."""
+        ...
+
     async def replace_status(self, claim: ResourceClaim, status: ResourceClaimStatus) -> ResourceClaim:
         """Set allocation and reservedFor; whatever else the status holds stays."""
         ...

@@ -20,6 +20,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 MAX_CONFLICTS = 5
+LAST_DECISION = "dra-scheduler.dev/last-decision"
 POLLS = Backoff(0.01, 0.32)
 
 
@@ -227,6 +228,9 @@ async def _reserve(
             if not is_reserved_for(current, consumer.uid):
                 status = reserved(current, consumer, allocation, ports.clock.now())
                 current = await ports.claims.replace_status(current, status)
+            elif consumer.is_group and current.metadata.annotations.get(LAST_DECISION) != plan.decision:
+                # A release of the claim may be on its way. With a new resourceVersion, that write fails.
+                current = await ports.claims.annotate(current, LAST_DECISION, plan.decision)
         except ConflictError:
             current = await ports.claims.get(claim.key)
         else:

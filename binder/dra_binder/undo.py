@@ -10,6 +10,7 @@ from dra_binder.ports import Claims, Ports, View
 from dra_binder.turns import Turns
 from dra_kube.errors import ConflictError, MissingError
 from dra_scheduling.model.bindrequests import FAILED, BindGang, BindRequest
+from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -70,15 +71,30 @@ async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest,
             claim = await _find(ports.claims, key)
             if claim is None or not is_reserved_for(claim, group.uid):
                 continue
-            if not any(_needs_claims(pod, request, aborted, ports.view) for pod in ports.view.pods_using(key)):
+            if not any(_needs_claims(pod, request.pod_uid, aborted, ports.view) for pod in ports.view.pods_using(key)):
                 await ports.claims.replace_status(claim, released(claim, group.uid, None))
 
 
-def _needs_claims(pod: Pod, undone: BindRequest, aborted: BindGang | None, view: View) -> bool:
+async def release_as_asked(claims: Claims, view: View, turns: Turns, asked: ClaimRelease) -> bool:
+    """Carry out the scheduler's request; return False while a member seems to need the claim. Raises `ApiError`."""
+    async with turns.at(asked.claim):
+        claim = await _find(claims, asked.claim)
+        if claim is None or claim.metadata.resource_version != asked.version:
+            return True
+        names = {user.name for user in claim.status.reserved_for if user.is_group and user.uid == asked.group_uid}
+        members = (pod for pod in view.pods_using(claim.key) if pod.spec.scheduling_group.pod_group_name in names)
+        if any(_needs_claims(pod, None, None, view) for pod in members if not pod.is_finished):
+            return False
+        if names:
+            await claims.replace_status(claim, released(claim, asked.group_uid, None))
+        return True
+
+
+def _needs_claims(pod: Pod, undone_uid: str | None, aborted: BindGang | None, view: View) -> bool:
     if pod.spec.node_name:
         return True
     request = view.bind_request(pod.key)
-    if request is None or request.phase == FAILED or request.pod_uid == undone.pod_uid:
+    if request is None or request.phase == FAILED or request.pod_uid == undone_uid:
         return False
     return aborted is None or request.spec.gang != aborted
 

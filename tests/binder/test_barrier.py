@@ -225,6 +225,19 @@ def test_a_group_keeps_its_claim_unless_all_its_pods_fail(failing: str, consumer
     assert world.consumers("shared") == consumers
 
 
+def test_a_later_gang_changes_the_claim_once_so_that_a_late_release_fails() -> None:
+    world = run(group_claims=GROUP)
+    version = world.claim("shared").metadata.resource_version
+    world.server.writes.clear()
+    for name in "de":
+        world.add_member(name, BindGang("later", 2), group_claims=GROUP)
+
+    world.finish()
+
+    assert world.claim("shared").metadata.resource_version != version
+    assert sum(one.endswith("default/shared") for one in world.server.writes) == 1
+
+
 def behind_a_backlog(members_first: str, members_last: str) -> GangWorld:
     """Thirty other pods are bound by one slot, and each write takes a second."""
     world = GangWorld()

@@ -22,7 +22,7 @@ from dra_cluster.operators import BY_PROGRAM, READY_SECONDS, RunningOperator, ru
 from dra_cluster.stage import BUDGETS
 from dra_cluster.witness import Witness, leftovers, phase_of
 from dra_cluster.world import World, consumers, devices
-from dra_controlplane.client import Json
+from dra_controlplane.client import Json, path_of
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
@@ -174,6 +174,31 @@ def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Ap
     assert all(world.ended(name) for name in "abc")
     history = (one for _, one in world.mirror.history(CLAIMS, world.namespace) if one["metadata"]["name"] != "shared")
     assert [names for names, _ in groupby(map(consumers, history))] == [[], ["workers"], [], ["workers"]]
+
+
+def test_the_claim_of_a_group_moves_with_its_replacement_and_goes_to_a_preemptor(
+    world: World, binder: RunningOperator
+) -> None:
+    entry, group = manifests.from_claim("gpu", "shared"), {"podGroupName": "workers"}
+    spec = {"schedulingPolicy": {"gang": {"minCount": 1}}, "resourceClaims": [entry]}
+    world.create({"apiVersion": group_api(), "kind": "PodGroup", "metadata": {"name": "workers"}, "spec": spec})
+    for name in "xy":
+        world.pod(name, entry, schedulingGroup=group)
+        world.ended(name)
+        world.remove(PODS, name)
+    # The scheduler reads nothing of this change but the new resourceVersion.
+    world.api.patch(path_of(CLAIMS, "shared", namespace=world.namespace), {"metadata": {"managedFields": [{}]}})
+    binder.kill()
+    second = world.gpu_node("n2", 1, labels={"second": "yes"})
+    world.pod("z", entry, schedulingGroup=group, nodeSelector={"second": "yes"}, terminationGracePeriodSeconds=0)
+    world.pending("z", "waiting for the release of ResourceClaim")
+    binder.run()
+    assert world.ended("z")["spec"]["selectedNode"] == second
+
+    world.pod("a", limits={world.resource: 1}, nodeSelector={"second": "yes"}, priorityClassName="high")
+
+    world.ended("a")
+    assert consumers(world.claim("shared")) == []
 
 
 def test_a_preemptor_waits_for_slow_victims_also_after_a_restart(

@@ -53,6 +53,11 @@ class KubeClaims:
         body: Json = {"metadata": {**_version(claim), "finalizers": list(finalizers)}}
         return _claim(await _patch(self._api, CLAIMS.object_path(claim.key), body), claim.key)
 
+    async def annotate(self, claim: ResourceClaim, name: str, value: str) -> ResourceClaim:
+        """Set one annotation and nothing else."""
+        body: Json = {"metadata": {**_version(claim), "annotations": {name: value}}}
+        return _claim(await _patch(self._api, CLAIMS.object_path(claim.key), body), claim.key)
+
     async def replace_status(self, claim: ResourceClaim, status: ResourceClaimStatus) -> ResourceClaim:
         """Set allocation and reservedFor."""
         path = CLAIMS.object_path(claim.key, "status")

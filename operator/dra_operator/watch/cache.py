@@ -9,6 +9,7 @@ import msgspec
 from dra_kube.resources import Kind
 from dra_operator.api_resources import BY_KIND
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject, key_of
 
@@ -88,6 +89,9 @@ def version(value: KubernetesObject) -> int:
 
 
 def _is_same(before: KubernetesObject, after: KubernetesObject) -> bool:
+    if isinstance(after, ResourceClaim) and after.reserving_group:
+        # A request for its release names its version.
+        return before == after
     # The metadata last: it always differs, so it has to be copied to be compared.
     for field in before.__struct_fields__:
         if field != "metadata" and getattr(before, field) != getattr(after, field):

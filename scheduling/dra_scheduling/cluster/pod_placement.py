@@ -24,7 +24,7 @@ from dra_scheduling.model.bindrequests import (
 )
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod, claim_key
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import (
     Assignment,
     Outcome,
@@ -114,8 +114,7 @@ def assignment_of(
     job = cluster.jobs.kubernetes.named_by(pod)
     if job is None or not job.claims:
         return assignment
-    keys = (claim_key(pod, entry.name) for entry in pod.spec.resource_claims if entry in job.claims)
-    names = tuple(key.name for key in keys if key)
+    names = tuple(key.name for key in cluster.jobs.kubernetes.claims_of(pod))
     return msgspec.structs.replace(
         assignment, group_claims=GroupClaims(job.key.name, job.uid, names) if names else None
     )

@@ -19,8 +19,22 @@ def usable_claims(cluster: Cluster, pod: Pod) -> ResolvedClaims | Refusal:
         return job.fault
     leftovers = claims.special_claims_of(pod)
     refusal = gate_refusal(pod) or (leftover_refusal(pod, leftovers) if leftovers else None)
+    if refusal is None and cluster.placements.plans.is_awaiting:
+        refusal = _promised_away(cluster, pod)
     group = cluster.jobs.kubernetes.named_by(pod)
     return refusal or resolve(pod, claims.get, claims.intended_allocation, claims.intended_consumers, group)
+
+
+def being_released(claims: str, why: str) -> Refusal:
+    """Return that a pod waits until claims of its PodGroup have lost their devices."""
+    message = f"waiting for the release of ResourceClaim {claims}, {why}"
+    return Refusal(reason="ClaimBeingReleased", message=message, wake=ClusterEvent.CLAIMS | ClusterEvent.ROOM)
+
+
+def _promised_away(cluster: Cluster, pod: Pod) -> Refusal | None:
+    """Keep the replacement of a victim from going back to the devices that its group was evicted for."""
+    key = next(filter(cluster.placements.plans.awaiting, cluster.jobs.kubernetes.claims_of(pod)), None)
+    return None if key is None else being_released(str(key), "because its PodGroup was evicted for another job")
 
 
 def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass | Refusal:

@@ -7,7 +7,7 @@ that a rollback costs what was done and nothing else. Who did not look meanwhile
 It stands beside the cluster and not in `state/`, because NodeClaims are part of it and the inventory is above that.
 """
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from functools import partial
 from types import TracebackType
@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.cluster.successors import claim_for_successor, owned_by_successor, successor_of
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source
@@ -115,6 +116,7 @@ class Statement:
         self._evicted: dict[str, _Eviction] = {}
         self._originals: dict[ObjectKey, ResourceClaim] = {}
         self._allocated: dict[ObjectKey, AllocationResult] = {}
+        self._unreserved: dict[ObjectKey, str] = {}
         self._assumed: dict[str, Assignment | Promise] = {}
         self._opened: dict[str, NodeClaim] = {}
 
@@ -151,6 +153,12 @@ class Statement:
             if claim.key not in self._originals:
                 self._note(self._originals, claim.key, claim)
             self._settle_claim(claim.key)
+
+    def unreserve_only(self, groups: Mapping[ObjectKey, str]) -> None:
+        """Let exactly these claims of evicted pods be without the PodGroup of that UID."""
+        for key in sorted((groups.keys() & self._originals.keys()) ^ self._unreserved.keys()):
+            self._note(self._unreserved, key, groups.get(key))
+            self._settle_claim(key)
 
     def recreate(self, pod: Pod) -> Pod:
         """Return the pending pod that a controller would create for one that is gone, with its templates' claims.
@@ -229,7 +237,7 @@ class Statement:
         for uid, victim in going.items():
             if uid not in self._evicted and not victim.metadata.is_deleting:
                 raise ValueError(f"Pod {victim.key} is neither evicted by this statement nor terminating")
-        claims = {claim.key for victim in going.values() for claim in self._claims_of(victim)}
+        claims = {one.key for victim in going.values() for one in self._claims_of(victim) if not one.reserving_group}
         promise = Promise(assignment=assignment, victims=tuple(going), victim_claims=tuple(sorted(claims)))
         self._note(self._assumed, assignment.pod.metadata.uid, promise)
         self._placements.promise(promise)
@@ -339,9 +347,8 @@ class Statement:
 
     def _note(self, notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
         """Keep a note of the statement's own, or drop it; the journal keeps the one before."""
-        before = notes.get(key)
-        self._journal.note(lambda: _set(notes, key, before))
-        _set(notes, key, value)
+        before = exchange(notes, key, value)
+        self._journal.note(lambda: exchange(notes, key, before))
 
     def _put_pod(self, pod: Pod, plan: PlannedPlacement | None) -> None:
         known = self._placements.pods.get(pod.key)
@@ -376,7 +383,7 @@ class Statement:
             return
         original = self._originals[key].status
         evictions = filter(None, (self._evicted.get(user.uid) for user in original.reserved_for))
-        gone = {one.pod.metadata.uid for one in evictions if one.as_ is EvictedAs.GONE}
+        gone = {one.pod.metadata.uid for one in evictions if one.as_ is EvictedAs.GONE} | {self._unreserved.get(key)}
         users = tuple(user for user in original.reserved_for if user.uid not in gone)
         is_left = bool(original.reserved_for) and not users and not self._claims.intended_consumers(key)
         allocation = self._allocated.get(key, None if is_left else original.allocation)
@@ -384,10 +391,3 @@ class Statement:
             return
         self._journal.note(lambda: self._claims.apply(before))
         self._claims.apply(replace(before, status=replace(before.status, reserved_for=users, allocation=allocation)))
-
-
-def _set(notes: dict[_Key, _Value], key: _Key, value: _Value | None) -> None:
-    if value is None:
-        notes.pop(key, None)
-    else:
-        notes[key] = value

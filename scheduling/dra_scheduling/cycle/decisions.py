@@ -5,6 +5,7 @@ import msgspec
 from dra_scheduling.disruption import Step
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import Victim
+from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
@@ -35,6 +36,13 @@ class StaleGang(msgspec.Struct, frozen=True):
     message: str
 
 
+class ReleaseRequest(msgspec.Struct, frozen=True):
+    """Claims that the binder is to take from their PodGroups, and a pod that waits for that."""
+
+    pod: Pod
+    claims: tuple[ClaimRelease, ...]
+
+
 class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     """The decisions of one call.
 
@@ -52,6 +60,7 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     withdrawn: tuple[NodeClaim, ...] = ()
     disruption: tuple[Step, ...] = ()
     stale: tuple[StaleGang, ...] = ()
+    releases: tuple[ReleaseRequest, ...] = ()
     promises: tuple[BindGroup, ...] = ()
     withdrawn_promises: tuple[Assignment, ...] = ()
 

@@ -29,6 +29,7 @@ class PodCooldown(Value, frozen=True, kw_only=True):
     node: str
     until: float
     is_gone: bool = False
+    group: str = ""
     allocations: dict[Holder, AllocationResult] = {}  # noqa: RUF012  msgspec copies it
 
     def source(self, holder: Holder) -> Source:
@@ -63,6 +64,10 @@ class ForcedDeletions:
     def sources(self) -> dict[Source, str]:
         """The entries of the ledger that end with a cool-down, each with the node of its pod."""
         return {one.source(holder): one.node for one in self._pods.values() for holder in one.allocations}
+
+    def members_of(self, group: ObjectKey) -> list[PodCooldown]:
+        """Return the pods in cool-down that name this PodGroup of Kubernetes."""
+        return [one for one in self._pods.values() if ObjectKey(one.pod.namespace, one.group) == group]
 
     def replacing(self, before: object, after: object, now: float) -> ClusterEvent:
         """Observe a change of an object before the cluster does; None stands for no object."""
@@ -128,8 +133,9 @@ class ForcedDeletions:
             pod = self._cluster.pod(ObjectKey(before.metadata.namespace, user.name))
             if known is None and pod is not None and pod.metadata.uid == user.uid and pod.has_running_containers:
                 known = self._started(pod, now)
-            if known is not None:
-                wake |= self._hold(replace(known, allocations={**known.allocations, holder_of(before): allocation}))
+            members = self.members_of(ObjectKey(before.metadata.namespace, user.name)) if user.is_group else []
+            for one in members if known is None else [known]:
+                wake |= self._hold(replace(one, allocations={**one.allocations, holder_of(before): allocation}))
         if self._pods and (after is None or after.status.allocation != allocation):
             self._detach_shares(holder_of(before), allocation)
         return wake
@@ -149,7 +155,10 @@ class ForcedDeletions:
             self._cluster.claims.hold(one.source(holder), Held(""))
 
     def _started(self, pod: Pod, now: float) -> PodCooldown:
-        return PodCooldown(uid=pod.metadata.uid, pod=pod.key, node=pod.spec.node_name, until=now + self._seconds)
+        group = pod.spec.scheduling_group.pod_group_name
+        return PodCooldown(
+            uid=pod.metadata.uid, pod=pod.key, node=pod.spec.node_name, until=now + self._seconds, group=group
+        )
 
     def _hold(self, one: PodCooldown) -> ClusterEvent:
         self._pods[one.uid] = one

@@ -15,6 +15,7 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.group_releases import GroupReleases
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.preempt import Preemption
@@ -54,6 +55,7 @@ class JobTurns:
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
         self._preemption, self._promises = preemption, preemption.promises
+        self._releases = GroupReleases(cluster, forced, self._promises)
 
     def planned(
         self, provisioner: Provisioner, vanished: VanishedSlices, now: float
@@ -80,7 +82,7 @@ class JobTurns:
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
         of_nodes = decided(*others)
         conditions = (*of_nodes.conditions, *plans.conditions)
-        return self._promises.added_to(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
+        return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
@@ -95,7 +97,10 @@ class JobTurns:
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
                 if spent >= steps:
                     break
-        return self._promises.added_to(decided(*self._considered(outcomes.values(), now)))
+        return self._completed(decided(*self._considered(outcomes.values(), now)))
+
+    def _completed(self, decisions: Decisions) -> Decisions:
+        return self._promises.added_to(self._releases.added_to(decisions))
 
     def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect; return the steps that it took."""
@@ -140,6 +145,7 @@ class JobTurns:
             found = promises.after_turn(held, found)
         if not found or isinstance(found[0], Assignment):
             return found, steps
+        found = self._releases.after_turn(found, now)
         refused = refused_among(self.cluster, found)
         if not self._may_evict(refused, now):
             return found, steps

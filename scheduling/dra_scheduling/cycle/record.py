@@ -151,6 +151,7 @@ def decisions_in_bytes(decisions: Decisions, gpu: DeviceResource) -> bytes:
     """Return decisions as JSON, the same bytes for the same decisions."""
     evictions = {
         "stale": [str(pod.key) for one in decisions.stale for pod in one.pods],
+        "releases": [str(each.claim) for one in decisions.releases for each in one.claims],
         "promises": _requests(decisions.promises, gpu),
         "withdrawnPromises": [str(one.pod.key) for one in decisions.withdrawn_promises],
     }

@@ -1,6 +1,6 @@
 """Joins Kubernetes' groups into jobs: a tree of CompositePodGroups is one job, and its PodGroups are the leaves."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from msgspec.structs import replace
 
@@ -14,7 +14,7 @@ from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_key
 
 MOST_LEVELS = 4
 INNER = "composite/"
@@ -50,6 +50,18 @@ class KubernetesTrees:
         """Return the PodGroup that the pod names, by itself. It holds the group's claims, whatever the pod's job is."""
         name = pod.spec.scheduling_group.pod_group_name
         return self._alone.get(JobKey(pod.metadata.namespace, name, KUBERNETES_GROUP)) if name else None
+
+    def claims_of(self, pod: Pod) -> dict[ObjectKey, str]:
+        """Return the claims that the pod has through its PodGroup, each with the group's UID."""
+        group = self.named_by(pod)
+        if group is None:
+            return {}
+        keys = (claim_key(pod, entry.name) for entry in pod.spec.resource_claims if entry in group.claims)
+        return dict.fromkeys(filter(None, keys), group.uid)
+
+    def members_of(self, group: ObjectKey) -> Collection[ObjectKey]:
+        """Return the pods that name the PodGroup."""
+        return self.pods.get(JobKey(*group, KUBERNETES_GROUP), ())
 
     def in_tree(self, member: Membership) -> Membership:
         """Return the membership in the root, for a member of a PodGroup that has a parent."""

@@ -158,6 +158,11 @@ class ResourceClaimConsumerReference(Value, frozen=True):
     name: str = ""
     uid: str = ""
 
+    @property
+    def is_group(self) -> bool:
+        """Whether it is a PodGroup."""
+        return self.resource == "podgroups"
+
 
 class DeviceCondition(Value, frozen=True):
     """A condition of an object; `status` is True, False or Unknown."""
@@ -207,7 +212,7 @@ class ResourceClaim(Value, frozen=True):
     def reserving_group(self) -> str:
         """The name of a PodGroup that it is reserved for, empty if there is none."""
         for user in self.status.reserved_for:
-            if user.resource == "podgroups":
+            if user.is_group:
                 return user.name
         return ""
 

@@ -208,7 +208,8 @@ class Commitments:
             return True
         claims = (claim.status for key in promise.victim_claims if (claim := self._claims.get(key)) is not None)
         return any(uid in self._key_of for uid in promise.victims) or any(
-            status.allocation is not None and all(user.uid in promise.victims for user in status.reserved_for)
+            status.allocation is not None
+            and all(user.is_group or user.uid in promise.victims for user in status.reserved_for)
             for status in claims
         )
 

@@ -1,49 +1,47 @@
-"""Explains devices that no eviction frees: the claim controller keeps a claim for a PodGroup until that is deleted."""
+"""When the claims that are reserved for a PodGroup may be taken from it."""
 
-from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import in_short
+from collections.abc import Collection, Container, Iterable
+from functools import cache
+
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.ledger import held_by
-from dra_scheduling.jobs.job import KUBERNETES_GROUP, JobKey
-from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.state.claim_book import claim_source
-from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.trials import Trials
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.victims.occupants import Occupant
 
-TRIAL_STEPS = 8_000
 SHOWN_CLAIMS = 2
 
 
-def kept_by_group(claim: ResourceClaim) -> str:
-    """Return what keeps a claim that is reserved for a PodGroup."""
-    return f"ResourceClaim {claim.key} stays allocated until PodGroup {claim.reserving_group} is deleted"
-
-
-def idle_claims_in_the_way(cluster: Cluster, preemptor: Preemptor) -> tuple[str, int]:
-    """Return in words which claims of groups without placed pods the job would fit without, and the steps taken."""
-    claims = cluster.claims.of_groups.values() if any(one.has_devices for one in preemptor.classes) else ()
-    idle = [claim for claim in claims if _is_idle(cluster, claim, preemptor.job.key)]
-    if not idle:
-        return "", 0
-    with cluster.statement() as statement:
-        for claim in idle:
-            statement.release(claim_source(claim))
-        trials = Trials(cluster, statement, preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
-        placed = trials.place(cluster.nodes)
-    parts = [part for one in placed for part in (*one.claims, one.extended) if part is not None]
-    # By pool, since a partition is kept from the job by other devices than itself.
-    pools = {device.pool_key for part in parts for device in held_by("", part.allocation).everything}
-    found = [
-        one for one in idle if any(each.pool_key in pools for each in held_by("", one.status.allocation).everything)
-    ]
-    return in_short(sorted(map(kept_by_group, found)), SHOWN_CLAIMS), trials.steps
-
-
-def _is_idle(cluster: Cluster, claim: ResourceClaim, own: JobKey) -> bool:
-    jobs, at, key = (
-        cluster.jobs,
-        cluster.placements,
-        JobKey(claim.key.namespace, claim.reserving_group, KUBERNETES_GROUP),
+def is_vacated(cluster: Cluster, group: ObjectKey, gone: Container[ObjectKey] = ()) -> bool:
+    """Whether no member but those `gone` is bound, terminating, being bound, promised, or up to another scheduler."""
+    pods = filter(None, (cluster.pod(key) for key in cluster.jobs.kubernetes.members_of(group) if key not in gone))
+    return not any(
+        cluster.placements.takes_room(pod.metadata.uid) or pod.spec.scheduler_name not in cluster.scheduler_names
+        for pod in pods
     )
-    pods = (pod for pod in map(at.pods.get, jobs.kubernetes.pods.get(key, ())) if pod and not pod.metadata.is_deleting)
-    return key in jobs.groups and not any(at.is_committed(pod.key) or jobs.job_of(pod).key == own for pod in pods)
+
+
+def freed_group_claims(cluster: Cluster, victims: Collection[Occupant], job: Iterable[Pod]) -> dict[ObjectKey, str]:
+    """Return the claims that groups lose if these pods go for the job, each with its group's UID.
+
+    A group whose pods only end by themselves keeps its claims, since waiting for them takes no right to evict it.
+    """
+    trees = cluster.jobs.kubernetes
+    if not trees.pods:
+        return {}
+    gone, needed = {one.pod.key for one in victims}, {key for pod in job for key in claim_keys(pod).values()}
+    is_left = cache(lambda group: is_vacated(cluster, group, gone))
+    return {
+        key: uid
+        for one in victims
+        if one.pod.spec.node_name
+        for key, uid in trees.claims_of(one.pod).items()
+        if key not in needed
+        and (not one.pod.metadata.is_deleting or cluster.placements.plans.awaiting(key))
+        and is_left(ObjectKey(key.namespace, one.pod.spec.scheduling_group.pod_group_name))
+        and not _has_other_group(cluster, key, uid)
+    }
+
+
+def _has_other_group(cluster: Cluster, key: ObjectKey, uid: str) -> bool:
+    claim = cluster.claims.get(key)
+    return claim is not None and any(user.is_group and user.uid != uid for user in claim.status.reserved_for)

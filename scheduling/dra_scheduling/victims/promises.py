@@ -11,6 +11,7 @@ from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
+from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.victim_search import Victims
 
@@ -29,16 +30,18 @@ def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]
     """Return the assignments with their promises. Nominations among the victims must have been withdrawn before."""
     expires, parts = time_of(until), _victims_by_member(cluster, found)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments)) if len(parts) > 1 else ()
+    freed = freed_group_claims(cluster, found.pods, (one.pod for one in found.assignments))
 
     def promise(part: list[Occupant]) -> BindPromise:
         awaited = [one for one in part if is_leaving(cluster, one.pod.metadata.uid)]
+        claims = (claim for one in part for claim in one.claims if not claim.reserving_group or claim.key in freed)
         return BindPromise(
             reason=found.reason,
             victims=tuple(
                 Victim(*one.pod.key, one.pod.metadata.uid, one in found.violating) for one in part if one not in awaited
             ),
             awaited=tuple(one.pod.metadata.uid for one in awaited),
-            victim_claims=tuple(sorted({str(claim.key) for one in part for claim in one.claims})),
+            victim_claims=tuple(sorted({str(claim.key) for claim in claims})),
             destinations=tuple(
                 sorted({place.node for one in part if (place := found.moves.get(one.pod.metadata.uid))})
             ),

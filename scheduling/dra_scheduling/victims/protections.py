@@ -9,7 +9,7 @@ from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
-from dra_scheduling.victims.group_claims import kept_by_group
+from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
@@ -69,7 +69,13 @@ class Protections:
             for user in claim.status.reserved_for
             if (other := by_uid.get(user.uid)) and (other in self._reasons or other.standing not in self._rights.tiers)
         }
-        shared.update(kept_by_group(claim) for claim in claims if claim.reserving_group)
+        allowed = [one for one, verdict in pods.items() if not isinstance(verdict, str)]
+        freed = freed_group_claims(self._cluster, allowed, self._preemptor.pods)
+        shared.update(
+            f"PodGroup {claim.reserving_group} keeps ResourceClaim {claim.key} unless all its pods are evicted"
+            for claim in claims
+            if claim.reserving_group and claim.key not in freed
+        )
         return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
 
     def _protection(self, unit: Unit) -> str:

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.bindrequests import RECLAIM
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
@@ -95,8 +96,11 @@ class Reclaim(Rights):
         return self._cluster.charges.freed_by([one.pod for one in pods]).get(queue, NO_AMOUNTS) if pods else NO_AMOUNTS
 
     def _consumers(self, unit: Unit) -> list[Occupant]:
-        uids = (user.uid for one in unit.occupants for claim in one.claims for user in claim.status.reserved_for)
-        return list(filter(None, map(self._occupants.by_uid.get, uids)))
+        cluster, claims = self._cluster, [claim for one in unit.occupants for claim in one.claims]
+        uids = (user.uid for claim in claims for user in claim.status.reserved_for)
+        groups = {ObjectKey(one.key.namespace, one.reserving_group) for one in claims if one.reserving_group}
+        members = map(cluster.pod, sorted(key for one in groups for key in cluster.jobs.kubernetes.members_of(one)))
+        return [*filter(None, map(self._occupants.by_uid.get, uids)), *self._occupants.of(filter(None, members))]
 
     def _chunks(self, units: Sequence[Unit]) -> list[list[Unit]]:
         """Return the units in sets that are charged together, because they share pods or claims."""

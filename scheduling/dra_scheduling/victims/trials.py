@@ -18,6 +18,7 @@ from dra_scheduling.gangs.job_placement import place_job, room_check
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
+from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant
 
 EVICTION_STEPS = 40
@@ -67,6 +68,7 @@ class Trials:
             if one not in before:
                 self._statement.evict(one.pod, EvictedAs.GONE)
                 self.steps += EVICTION_STEPS
+        self._statement.unreserve_only(freed_group_claims(self._cluster, self._gone, self._pods))
 
     def place(self, nodes: Collection[str]) -> tuple[Assignment, ...]:
         """Return the job's placement on these nodes, empty if there is none. Nothing stays assumed."""

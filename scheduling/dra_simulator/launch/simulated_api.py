@@ -11,6 +11,7 @@ from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
@@ -83,6 +84,12 @@ class SimulatedApi:
         status = replace(status, node_allocatable_resource_claim_statuses=plan.taken_of_node(special))
         self.put(Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status))
         self.set_phase(request, SUCCEEDED)
+
+    def release(self, asked: ClaimRelease) -> None:
+        """Take a PodGroup out of its claim."""
+        claim = self.get(ResourceClaim, asked.claim)
+        if claim is not None:
+            self.put(replace(claim, status=released(claim, asked.group_uid, None)))
 
     def finish(self, pod: Pod, phase: str) -> Pod:
         """Return the pod after its containers have ended. Its own claims are deleted, and others are released."""

@@ -246,6 +246,8 @@ class SimulatedCluster:
         told = (*decisions.outcomes, *(one for order in decisions.node_claims for one in order.nominated))
         is_new = any(self.outcomes.get(one.pod.key) != one for one in told) or bool(decisions.withdrawn)
         self.outcomes |= {one.pod.key: one for one in told}
+        for release in (each for one in decisions.releases for each in one.claims):
+            self.api.release(release)
         self._write_requests(decisions)
         self.evictions.stale |= {pod.key: pod for gang in decisions.stale for pod in gang.pods}
         for order in decisions.node_claims:

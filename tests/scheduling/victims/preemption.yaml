@@ -140,12 +140,50 @@
   claims: *shared
   pods: {p1: *user, p2: {<<: *user, is: non-preemptible}, p3: {runs: a, gpus: 1}, h: {priority: 9, gpus: 2}}
   says: pod default/p2 keeps ResourceClaim default/c
-- name: no eviction frees the claim of a PodGroup
+- name: the claim of a PodGroup is freed with its last pod
   nodes: {a: {gpus: 1}}
-  native: {g: {}}
+  native: &sharing {g: {resourceClaims: [{name: c, resourceClaimName: c}]}}
   claims: &of-group {c: {has: [a/g0], users: [{apiGroup: scheduling.k8s.io, resource: podgroups, name: g, uid: g}]}}
-  pods: {p1: {<<: *user, in: g}, h: *gpu}
-  says: ResourceClaim default/c stays allocated until PodGroup g is deleted
+  pods: {p1: &in-g {<<: *user, in: g}, p2: *in-g, p3: {runs: a}, h: *gpu}
+  victims: [p1, p2]
+- name: the pods that share the claim of a PodGroup are reclaimed together
+  nodes: {a: {gpus: 1}}
+  quotas: {p: 0, q: 1}
+  native: *sharing
+  claims: *of-group
+  pods: {p1: &of-p {<<: *in-g, queue: p}, p2: *of-p, h: {gpus: 1, queue: q}}
+  victims: [p1, p2]
+- name: the claim of a PodGroup is not reclaimed within the quota
+  nodes: {a: {gpus: 1}}
+  quotas: {p: 1, q: 1}
+  native: *sharing
+  claims: *of-group
+  pods: {p1: *of-p, p2: *of-p, h: {gpus: 1, queue: q}}
+- name: the claim of a PodGroup is freed by pods on several nodes
+  nodes: {a: {}, b: {}}
+  slices: [{devices: [d]}]
+  native: *sharing
+  claims: {c: {has: [p/d], users: [{apiGroup: scheduling.k8s.io, resource: podgroups, name: g, uid: g}]}}
+  pods: {p1: *in-g, p2: {<<: *in-g, runs: b}, h: *gpu}
+  victims: [p1, p2]
+- name: a PodGroup with a pod of another scheduler keeps its claim
+  nodes: {a: {gpus: 1}}
+  native: *sharing
+  claims: *of-group
+  pods: {p1: *in-g, p2: {in: g, spec: {schedulerName: other}}, h: *gpu}
+  says: PodGroup g keeps ResourceClaim default/c unless all its pods are evicted
+- name: a PodGroup whose pods end by themselves keeps its claim
+  nodes: {a: {gpus: 1}}
+  native: *sharing
+  claims: *of-group
+  pods: {p1: {<<: *in-g, deleting: true}, h: *gpu}
+- name: a gang evicts a pod that uses its claim by name
+  nodes: {a: {gpus: 1, cpu: 4}}
+  native: {g: {resourceClaims: [{name: c, resourceClaimName: c}], priority: 9, schedulingPolicy: {gang: {minCount: 2}}}}
+  claims: {c: {has: [a/g0], users: [l]}}
+  pods: {l: {<<: *user, cpu: 4}, h: &wants-c {in: g, claims: [c], cpu: 2}, i: *wants-c}
+  victims: [l]
+  placed: [h, i]
 - name: a PodGroup without pods keeps its claim
   nodes: {a: {gpus: 1}}
   native: {g: {}}

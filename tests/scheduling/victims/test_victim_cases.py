@@ -35,6 +35,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
 
     world.finish_evictions()
     world.run()
+    world.finish_releases()
     placed = case.get("placed", ["h"] if "victims" in case else [])
     assert (sorted(world.placed) if isinstance(placed, list) else world.placed) == placed, world.says
     assert sorted(world.victims) == case.get("victims", [])

@@ -54,6 +54,18 @@ class InMemoryClaims:
 
         return await self._server.write(action, apply)
 
+    async def annotate(self, claim: ResourceClaim, name: str, value: str) -> ResourceClaim:
+        action = f"update resourceclaims {claim.key}"
+
+        def apply() -> ResourceClaim:
+            stored = self._server.unchanged(claim, action)
+            metadata = msgspec.structs.replace(
+                stored.metadata, annotations={**stored.metadata.annotations, name: value}
+            )
+            return self._server.put(msgspec.structs.replace(stored, metadata=metadata))
+
+        return await self._server.write(action, apply)
+
     async def replace_status(self, claim: ResourceClaim, status: ResourceClaimStatus) -> ResourceClaim:
         action = f"update resourceclaims/status {claim.key}"
 

@@ -35,6 +35,12 @@ def _restore(_: Cluster, statement: Statement, number: int) -> None:
         statement.restore(pod)
 
 
+def _unreserve_only(cluster: Cluster, statement: Statement, number: int) -> None:
+    # Any consumer can stand for a group.
+    claims = cluster.claims.values() if number % 3 else ()
+    statement.unreserve_only({one.key: user.uid for one in claims for user in one_of(one.status.reserved_for, number)})
+
+
 def _recreate(cluster: Cluster, statement: Statement, number: int) -> None:
     # A successor is never committed, so it is placed and taken back here.
     for pod in one_of(_pods(cluster), number):
@@ -115,6 +121,7 @@ def _plan(cluster: Cluster, statement: Statement, _: int) -> None:
 OPERATIONS: dict[str, Callable[[Cluster, Statement, int], None]] = {
     "evict": _evict,
     "restore": _restore,
+    "unreserve_only": _unreserve_only,
     "recreate": _recreate,
     "assume": _assume,
     "promise": _promise,

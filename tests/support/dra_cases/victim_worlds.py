@@ -5,6 +5,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from dra_binder.allocations import released
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
@@ -18,6 +19,7 @@ from dra_scheduling.cycle.reporter import SilentReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference, ResourceClaimStatus
 from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment
@@ -36,6 +38,7 @@ class VictimWorld(SilentReporter):
         )
         self.objects: dict[tuple[type, str], KubernetesObject] = {}
         self.victims: list[str] = []
+        self.releases: list[ClaimRelease] = []
         self.says: dict[str, str] = {}
         self.put(*objects)
         self.scheduler.observe(LeadershipChanged(is_leading=True), NOW)
@@ -78,6 +81,7 @@ class VictimWorld(SilentReporter):
             found.append(decisions)
             assert len(found) < 1000, "the loop does not settle"
             self.victims += [one.name for one in decisions.victims]
+            self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
             for one in decisions.withdrawn_promises:
                 self.remove(BindRequest, one.pod.metadata.name)
@@ -96,6 +100,15 @@ class VictimWorld(SilentReporter):
             users = one.status.reserved_for
             if users and not one.reserving_group and not any((Pod, user.name) in self.objects for user in users):
                 self.put(replace(one, status=ResourceClaimStatus()))
+
+    def finish_releases(self) -> None:
+        """Take PodGroups out of their claims as the scheduler has asked, and let it decide."""
+        while self.releases:
+            asked = self.releases.pop()
+            claim = self.objects[ResourceClaim, asked.claim.name]
+            assert isinstance(claim, ResourceClaim)
+            self.put(replace(claim, status=released(claim, asked.group_uid, None)))
+        self.run()
 
     def bind(self, request: BindRequest) -> None:
         """Carry out a BindRequest, and start its pod."""

@@ -11,7 +11,7 @@ from dra_binder.binder import Binder, Ending
 from dra_binder.ports import Ports, WaitCause
 from dra_binder.settings import BinderSettings
 from dra_binder.turns import Turns
-from dra_binder.undo import Leftover
+from dra_binder.undo import Leftover, release_as_asked
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
@@ -26,12 +26,16 @@ from dra_operator.roles.binder.binding import Binding
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
+from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claim_releases import releases_of
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 # The server's word after 429: a bind that has begun is cheaper to finish than to undo.
 PATIENCE = RetryPolicy(attempts=4, backoff=Backoff(0.0, 0.0), repeated=(ThrottledError,), most_asked=10.0)
+RECHECK_SECONDS = 2.0
 PREEMPTED = "Preempted"
 PREEMPTING = "Preempting"
 
@@ -107,6 +111,13 @@ class LevelBinder:
         """Undo what a sweep found."""
         await self._binder(Slot()).clean(leftover, log)
 
+    async def release_for(self, pod: Pod) -> bool:
+        """Release the claims of PodGroups that the pod waits for; return whether none is left to do."""
+        await self._gate.wait()
+        ports = self._ports(Slot())
+        done = [await release_as_asked(ports.claims, ports.view, self._turns, one) for one in releases_of(pod)]
+        return all(done)
+
     def _binder(self, slot: Slot) -> Binder:
         return Binder(self._ports(slot), self._rules, self._turns, self._barriers)
 
@@ -147,8 +158,10 @@ class BinderRole:
             settle_seconds=settings.settle_seconds,
             binding_timeout_seconds=settings.binding_timeout_seconds,
         )
+        self._view, self._binder = view, LevelBinder(ports, rules, gate)
+        self._releases: WorkQueue[ObjectKey] = WorkQueue("binding")
         self._binding = Binding(
-            LevelBinder(ports, rules, gate),
+            self._binder,
             view,
             changes,
             concurrency=settings.bind_concurrency,
@@ -159,6 +172,8 @@ class BinderRole:
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on."""
         self._binding.changed(value)
+        if isinstance(value, Pod) and releases_of(value):
+            self._releases.add(value.key)
 
     def removed(self, value: KubernetesObject) -> None:
         """Pass on that an object is gone."""
@@ -166,15 +181,24 @@ class BinderRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return (self._binding.run(),)
+        return (self._binding.run(), self._releases.work(self._release))
 
     def leadership_changed(self) -> None:
         """Take up what is unfinished, or leave it."""
         if self._leadership.is_leading:
             self._binding.lead()
+            for pod in filter(releases_of, self._view.pods()):
+                self._releases.add(pod.key)
         else:
             self._binding.drop()
 
     async def stop(self, seconds: float) -> None:
         """End what is under way, or leave it to the next start."""
         await self._binding.finish(seconds)
+
+    async def _release(self, key: ObjectKey) -> None:
+        pod = self._view.pod(key)
+        if pod is None or pod.spec.scheduler_name not in self._view.scheduler_names or not self._leadership.is_leading:
+            return
+        if not await self._binder.release_for(pod):
+            self._releases.add_in(key, RECHECK_SECONDS)

@@ -160,6 +160,10 @@ class ClusterView:
         """Yield all BindRequests."""
         return self._cache.of_kind(BindRequest)
 
+    def pods(self) -> Iterator[Pod]:
+        """Yield all pods."""
+        return self._cache.of_kind(Pod)
+
     def claims(self) -> Iterator[ResourceClaim]:
         """Yield all claims."""
         return self._cache.of_kind(ResourceClaim)
@@ -173,7 +177,7 @@ class ClusterView:
         return self._requests_in(self._requests_by_gang, gang)
 
     def pods_using(self, claim: ObjectKey) -> Iterator[Pod]:
-        """Yield the pods that refer to the claim. Only a failed bind asks, which is not worth an index."""
+        """Yield the pods that refer to the claim. Only failed binds and releases ask, which is not worth an index."""
         return (
             pod for pod in self._cache.of_kind(Pod) if pod.spec.resource_claims and claim in claim_keys(pod).values()
         )

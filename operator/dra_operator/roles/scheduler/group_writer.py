@@ -1,4 +1,4 @@
-"""Writes the status and the Events of PodGroups, ours and Kubernetes' own, and evicts stale gangs."""
+"""Writes status and Events of PodGroups, ours and Kubernetes' own, evicts stale gangs and has claims released."""
 
 import asyncio
 import time
@@ -6,18 +6,19 @@ from collections.abc import Callable, Coroutine, Iterable, Sequence
 
 from msgspec.structs import replace
 
-from dra_kube.api import MERGE_PATCH, Api
+from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
 from dra_operator.api.events import EventMessage, EventType, Regarding
 from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api_resources import PODS
 from dra_operator.metrics import EVICTIONS
 from dra_operator.roles.scheduler.queue_writer import WRITE_PAUSE
 from dra_operator.roles.scheduler.unread_groups import UnreadGroups
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.decisions import PodCondition, StaleGang
+from dra_scheduling.cycle.decisions import PodCondition, ReleaseRequest, StaleGang
 from dra_scheduling.cycle.group_reports import (
     INCOMPLETE,
     PASSING_REASONS,
@@ -28,6 +29,7 @@ from dra_scheduling.cycle.group_reports import (
 )
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.staleness import STALE
+from dra_scheduling.model.claim_releases import RELEASE_REQUESTED, releases_text
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import (
@@ -66,12 +68,15 @@ class GroupWriter:
         self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
         self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
         self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
+        self._releases: dict[ObjectKey, ReleaseRequest] = {}
+        self._unrequested: WorkQueue[ObjectKey] = WorkQueue("groups")
 
     def jobs(self) -> list[Coroutine[None, None, None]]:
         """Return what is to run until it is cancelled."""
         return [
             self._unread.run(),
             self._outdated.work(self._write),
+            self._unrequested.work(self._request_release),
             *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
         ]
 
@@ -102,6 +107,19 @@ class GroupWriter:
             for pod in gang.pods:
                 self._stale[pod.key] = (pod, gang)
                 self._evictions.add(pod.key)
+
+    def request_releases(self, requests: Iterable[ReleaseRequest]) -> None:
+        """Try once to pass each on to the binder. The scheduler repeats those that are still needed."""
+        for one in requests:
+            self._releases[one.pod.key] = one
+            self._unrequested.add(one.pod.key)
+
+    async def _request_release(self, key: ObjectKey) -> None:
+        request = self._releases.pop(key, None)
+        if request is not None and self._may_write():
+            condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
+            patch = {"metadata": {"uid": request.pod.metadata.uid}, "status": {"conditions": [condition]}}
+            await self._api.request("PATCH", PODS.object_path(key, "status"), patch, content_type=STRATEGIC_PATCH)
 
     def _group(self, key: JobKey) -> Group | None:
         name = ObjectKey(key.namespace, key.name)

@@ -213,6 +213,7 @@ class SchedulerRole:
 
     def _decided(self, decisions: Decisions, unmarked: frozenset[str]) -> None:
         self._groups.evict(decisions.stale)
+        self._groups.request_releases(decisions.releases)
         self._groups.refused(decisions.conditions)
         for outcome in decisions.outcomes:
             self._status.decided(outcome, unmarked)
