@@ -58,6 +58,13 @@ def no_hints(_: Pod) -> NodeHints:
     return NO_HINTS
 
 
+def nodes_meant_for(cluster: Cluster, pod: Pod) -> list[str]:
+    """Return the nodes that were made for the pod, and the one that its status nominates, whoever wrote that."""
+    made = [state.node.name for _, state in cluster.nodes_made_for(pod)]
+    nominated = pod.status.nominated_node_name
+    return [*made, nominated] if nominated in cluster.nodes else made
+
+
 def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
     """Return what the nodes say to the pod, and the search steps that this took. Nothing is assumed."""
     resolved = usable_claims(cluster, pod)
@@ -84,7 +91,7 @@ def _place(
     evaluator.take_time()
     # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
     first = (hints.only,) if hints.only else hints.nominated
-    own = first or [state.node.name for _, state in cluster.nodes_made_for(pod)]
+    own = first or nodes_meant_for(cluster, pod)
     best = (
         next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None) if own else None
     )

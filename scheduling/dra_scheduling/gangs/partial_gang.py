@@ -10,6 +10,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.charges.limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import nodes_meant_for
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.fit.pod_class import PodClass
@@ -97,10 +98,10 @@ class PartialGang:
                 self.refused = view.pod, Refusal(reason=one.reason, message=one.message, wake=FREES_QUOTA)
 
     def planned_nodes(self, pod: Pod) -> list[str]:
-        """Return the nodes that were promised to the pod or made for it."""
+        """Return the nodes that were promised to the pod or are meant for it."""
         hints = self.step.hints[pod.key]
-        made = (state.node.name for _, state in self.cluster.nodes_made_for(pod))
-        return [node for node in (*hints.nominated, *made) if node not in hints.failed]
+        meant = nodes_meant_for(self.cluster, pod)
+        return [node for node in (*hints.nominated, *meant) if node not in hints.failed]
 
     @cached_property
     def all_claims(self) -> ClaimQuery:

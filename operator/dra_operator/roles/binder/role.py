@@ -80,7 +80,10 @@ class EventReport:
         """Tell both pods, and count the eviction."""
         EVICTIONS.labels(reason).inc()
         why = f"on node {request.spec.selected_node} (reason: {reason})"
-        self._tell(victim, EventType.NORMAL, PREEMPTED, f"Preempted by pod {pod.key} {why}")
+        # The first words are kube-scheduler's, which tools look for.
+        group = pod.spec.scheduling_group.pod_group_name
+        preemptor = f"podgroup {pod.key.namespace}/{group} for pod {pod.key}" if group else f"pod {pod.key}"
+        self._tell(victim, EventType.NORMAL, PREEMPTED, f"Preempted by {preemptor} {why}")
         self._tell(pod, EventType.NORMAL, PREEMPTING, f"Evicted pod {victim.key} to run {why}")
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:

@@ -45,6 +45,7 @@ class _Told:
     __slots__ = (
         "event_after",
         "events",
+        "former_node",
         "has_event_to_come",
         "message",
         "node",
@@ -58,7 +59,7 @@ class _Told:
 
     def __init__(self, pod: Pod) -> None:
         self.pod = pod
-        self.reason = self.message = self.summary = self.nominated = self.node = ""
+        self.reason = self.message = self.summary = self.nominated = self.node = self.former_node = ""
         self.writes = 0
         self.write_after = 0.0
         self.events = 0
@@ -126,8 +127,14 @@ class PodStatusWriter:
 
     def changed(self, value: object) -> None:
         """Take note of a pod's new state."""
-        if isinstance(value, Pod) and value.metadata.uid in self._told and value.spec.node_name:
+        if not isinstance(value, Pod) or (told := self._told.get(value.metadata.uid)) is None:
+            return
+        shown = value.status.nominated_node_name
+        if value.spec.node_name:
             self.forget(value.metadata.uid)
+        elif shown != told.node and (told.node or shown == told.former_node):
+            # The cache was behind when the nomination changed.
+            self._hurry(told)
 
     def removed(self, value: object) -> None:
         """Take note of a pod that is gone."""
@@ -173,11 +180,16 @@ class PodStatusWriter:
         told.pod, told.reason, told.message, told.summary = pod, reason, message, summary
         told.has_event_to_come = False
         if node != told.node:
-            # Autoscalers read the nomination, so it does not wait for the pause of the messages.
-            told.node, told.write_after = node, self._clock()
-            self._queued.discard(uid)
+            told.former_node, told.node = told.node, node
+            self._hurry(told)
         self._enqueue(told)
         return told
+
+    def _hurry(self, told: _Told) -> None:
+        """Write without the pause of the messages, because autoscalers read the nomination."""
+        told.write_after = self._clock()
+        self._queued.discard(told.pod.metadata.uid)
+        self._enqueue(told)
 
     def _enqueue(self, told: _Told) -> None:
         uid = told.pod.metadata.uid

@@ -1,4 +1,5 @@
 import pytest
+from msgspec.structs import replace
 
 from dra_binder.ports import WaitCause
 from dra_builders.values import pod
@@ -34,3 +35,19 @@ async def test_a_pod_is_told_how_its_bind_goes(ending: str, said: tuple[str, str
     await run_briefly(recorder.run())
 
     assert [(one["type"], one["reason"], one["message"]) for one in api.objects.values()] == [said]
+
+
+@pytest.mark.parametrize(("group", "named"), [("", "pod default/p"), ("g", "podgroup default/g for pod default/p")])
+async def test_a_victim_is_told_who_preempted_it(group: str, named: str) -> None:
+    api = ApiInMemory()
+    recorder = Recorder(api, "tester", ManualClock())
+    spec = pod("p").spec
+    preemptor = replace(
+        pod("p"), spec=replace(spec, scheduling_group=replace(spec.scheduling_group, pod_group_name=group))
+    )
+
+    EventReport(recorder).evicted(bind_request(preemptor, "gpu-0"), preemptor, pod("victim"), "Preempt")
+    await run_briefly(recorder.run())
+
+    told = {one["involvedObject"]["name"]: one["message"] for one in api.objects.values()}
+    assert told["victim"] == f"Preempted by {named} on node n1 (reason: Preempt)"

@@ -3,7 +3,8 @@ import pytest
 
 from dra_builders.values import pod
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
+from dra_kube.errors import ConflictError
+from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import at, raw
@@ -89,3 +90,32 @@ async def test_a_nominated_node_is_written_and_cleared_without_a_pause(world: Wo
 
     written = [body["status"].get("nominatedNodeName", "untouched") for _, _, body in world.api.calls]
     assert written == ["untouched", "n1", None]
+
+
+async def test_a_nomination_that_met_a_newer_pod_is_written_as_soon_as_that_is_seen(world: World) -> None:
+    world.api.faults.append(Fault(verb="patch", path="/status", error=ConflictError("patch", 409)))
+    world.status.decided(msgspec.structs.replace(nominated("n-1"), node="n1"))
+    await run_briefly(world.status.run())
+
+    world.status.changed(pod("p"))
+    await run_briefly(world.status.run())
+
+    assert world.api.objects[PATH]["status"]["nominatedNodeName"] == "n1"
+
+
+@pytest.mark.parametrize(("seen", "written"), [("n1", ["n1", None]), ("of-an-autoscaler", ["n1"])])
+async def test_only_an_own_nomination_is_cleared_if_it_is_seen_after_its_end(
+    world: World, seen: str, written: list[str | None]
+) -> None:
+    condition = PodCondition(
+        type="PodScheduled", status="False", reason="Unschedulable", message="waits for NodeClaim n-1"
+    )
+    world.show(msgspec.structs.replace(pod("p"), status=Status(conditions=(condition,))))
+    for node in ("n1", ""):
+        await world.decide(msgspec.structs.replace(nominated("n-1"), node=node))
+
+    world.show(late := msgspec.structs.replace(pod("p"), status=Status(nominated_node_name=seen)))
+    world.status.changed(late)
+    await run_briefly(world.status.run())
+
+    assert [body["status"]["nominatedNodeName"] for _, path, body in world.api.calls if PATH in path] == written
