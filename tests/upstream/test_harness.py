@@ -39,6 +39,13 @@ def test_a_pattern_matches_whole_names_level_by_level() -> None:
     assert go_pattern(["TestA/x(1)", "TestB"]) == r"^TestA$/^x\(1\)$|^TestB$"
 
 
+def test_a_star_stands_for_any_text_in_one_level() -> None:
+    names = ["TestA/x_(1)", "TestA/x_(1)/y", "TestA/x/(1)", "TestA/y_(1)"]
+
+    assert [name for name in names if is_within(name, "TestA/x*(1)")] == names[:2]
+    assert go_pattern(["TestA/x*"]) == "^TestA$/^x[^/]*$"
+
+
 def test_a_patch_that_no_longer_fits_stops_the_build() -> None:
     with pytest.raises(BuildError, match="matches 1 times"):
         apply_patch(Patch("Run", "Start", 2), {Path("util.go"): "sched.Run()"})

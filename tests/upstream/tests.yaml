@@ -1,4 +1,5 @@
-# The tests of Kubernetes' test/integration that judge a scheduler through the API. A name stands for all its subtests.
+# The tests of Kubernetes' test/integration that judge a scheduler through the API. A name stands for all its subtests,
+# and * for any text in one level.
 all:
   # dra
   - TestDRA/all/CompatibilityGroups
@@ -50,6 +51,28 @@ all:
   - TestPodTopologySpreadFilter
   - TestTaintTolerationFilter
   - TestUnschedulablePodBecomesSchedulable
+  # scheduler/podgroup
+  - TestCPGQueueing
+  - TestCPGScheduling
+  - TestCPGTopologyAwareScheduling
+  - TestCPGTopologyAwareSchedulingWorkloadAwarePreemption
+  - TestPodGroupScheduling
+  - TestPodGroupSchedulingWithPodAntiAffinity
+  - TestPodGroupSchedulingWithReadWriteOncePodPVC
+  - TestTopologyAwareSchedulingWithBasicPolicy
+  - TestTopologyAwareSchedulingWithGangPolicy
+  # scheduler/preemption
+  - TestCompositePodGroupPreemption
+  - TestDisablePreemption
+  - TestNominatedNode
+  - TestNonPreemption
+  - TestPDBInPreemption
+  - TestPodGroupPreemption
+  - TestPodGroupPreemption_NominatedNodeNameRespected
+  - TestPreemption
+  - TestPreemptionRaces
+  - TestPreemptionStarvation
+  - TestReadWriteOncePodPreemption
   # volumescheduling
   - TestCapacity
   - TestPVAffinityConflict
@@ -86,3 +109,22 @@ decided-otherwise:
     tests:
       - TestDRA/all/FilterTimeout/enabled
       - TestDRA/default/FilterTimeout/enabled
+  - reason: They need a plugin of the test, or read kube-scheduler's queue.
+    tests:
+      - TestPreemption/basic_pod_preemption_with_*
+      - TestNominatedNode/*failed_on_PreBind*
+      - TestPodGroupPreemption/Partial_Preemption_with_basic_policy
+      - TestPodGroupPreemption/Reserve_plugins_*
+      - TestPodGroupPreemption/Binding_first_*
+      - TestPodGroupPreemption/*selects_higher_scored_topology
+      - TestCompositePodGroupPreemption/Reserve_plugins_*
+      - TestPodGroupScheduling/*when_minCount_is_increased*
+  - reason: It compares the message of a PodGroup's condition. Status and reason are the same here, the message is not.
+    tests:
+      - TestPodGroupPreemptionStatus
+  - reason: It expects two victims where one is enough.
+    tests:
+      - TestTopologyAwareSchedulingWithGangPolicy/gang_uses_pod_group_preemption_*
+  - reason: A gang takes the domain with the cheapest victims or the least free room, not the one with the highest utilization.
+    tests:
+      - TestTopologyAwareSchedulingWithGangPolicy/*highest_allocation_percentage*

@@ -27,6 +27,7 @@ class LaunchRequest(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     certificates: bytes
     token: str
     gates: dict[str, bool]
+    preemption_disabled: bool
     binding_timeout_seconds: int | None = None
 
 
@@ -76,4 +77,6 @@ def _settings(request: LaunchRequest) -> dict[str, str]:
     }
     if request.binding_timeout_seconds is not None:
         settings["DRA_BINDING_TIMEOUT_SECONDS"] = str(request.binding_timeout_seconds)
+    if request.preemption_disabled:
+        settings["DRA_EVICTION"] = "off"
     return settings

@@ -10,8 +10,23 @@ from pathlib import Path
 from dra_controlplane.go_build import BuildError
 
 MODULE = "dra-scheduler.dev/upstream"
-PACKAGES = ("util", "dra", "scheduler", "scheduler/filters", "volumescheduling")
+PACKAGES = (
+    "util",
+    "dra",
+    "scheduler",
+    "scheduler/filters",
+    "scheduler/podgroup",
+    "scheduler/podgroup/stepsframework",
+    "scheduler/podgroup/topology_aware_scheduling",
+    "scheduler/preemption",
+    "scheduler/preemption/misc",
+    "scheduler/preemption/nominatednodename",
+    "scheduler/preemption/podgroup",
+    "volumescheduling",
+)
 """Folders below test/integration."""
+LEFT_OUT = ("main_test.go", "deferred_resize_preemption_test.go")
+"""Files of which no test is run."""
 
 
 @dataclass(frozen=True)
@@ -24,10 +39,11 @@ class Patch:
 
 
 PATCHES = (
-    Patch(r'"k8s.io/kubernetes/test/integration/util"', f'"{MODULE}/util"', 8),
+    Patch(r'"k8s.io/kubernetes/test/integration/(util|scheduler/podgroup/stepsframework)"', rf'"{MODULE}/\1"', 27),
     Patch(r"framework\.StartTestServer\(tCtx, t,", "blackbox.StartAPIServer(t,", 1),
     # kube-scheduler is still constructed, because tests wait for its cache, but it never runs.
-    Patch(r"go testCtx\.Scheduler\.Run\((\S+)\)", r"blackbox.StartScheduler(\1, testCtx.KubeConfig)", 6),
+    Patch(r"go testCtx\.Scheduler\.Run\((\S+)\)", r"blackbox.StartScheduler(\1, testCtx.KubeConfig)", 13),
+    Patch(r"(?s)(func InitTestDisablePreemption.*?testCtx\.KubeConfig)", r"\1, cfg.Profiles...", 1),
     Patch(
         r"go func\(\) \{\s+sched\.Run\(tCtx\)",
         "blackbox.StartScheduler(tCtx, tCtx.RESTConfig(), cfg.Profiles...)\ngo func() { <-tCtx.Done()",
@@ -35,6 +51,25 @@ PATCHES = (
     ),
     # Its queue says nothing about another scheduler.
     Patch(r"if len\(pendingPods\) != 0 \{", "if false {", 1),
+    # What tests read from that queue or from a bind plugin is read from the API instead.
+    Patch(
+        r"podIn(?:UnschedulableEntities|IncompletePodGroupPods)\(testCtx\.Scheduler\.SchedulingQueue, podName\), nil",
+        "blackbox.IsHeldBack(testCtx.Ctx, testCtx.ClientSet, ns, podName)",
+        2,
+    ),
+    Patch(
+        r'(?s)WithNS\(t, "(?:podgroup|cpg)-preemption",.*?testCtx\.NS\.Name',
+        r"\g<0>; blackbox.RecordNominations(testCtx.InformerFactory, &bindPlugin.nnnInfo)",
+        2,
+    ),
+    # One run is enough where tests repeat for gates that the operator does not read. They check the nomination only if
+    # the API server does not clear it.
+    Patch(
+        r"((?:asyncPreemption|ForExpectation)Enabled := range|tasEnabledValues =) \[\]bool\{.*?\}",
+        r"\1 []bool{true}",
+        13,
+    ),
+    Patch(r"((?:asyncAPICallsEnabled|cpgEnabled|NameAfterBinding) := range) \[\]bool\{.*?\}", r"\1 []bool{false}", 12),
     # These would emulate Kubernetes 1.32, which has no resource.k8s.io/v1. They expect today's default policies.
     Patch(r"if !tt\.enableNodeInclusionPolicy \{", "if false {", 1),
     # Messages about devices are our own. The status and the reason of the condition are still checked.
@@ -60,7 +95,7 @@ testing.Main(regexp.MatchString, []testing.InternalTest{{
 
 
 def patched_sources(kubernetes: Path) -> dict[Path, str]:
-    """The program's Go files by their path in the module. One program is linked in a fifth of the time of five.
+    """The Go files by their path in the module. One program is linked much faster than one for each package.
 
     Raises:
         BuildError: a patch does not fit these sources of Kubernetes.
@@ -69,7 +104,7 @@ def patched_sources(kubernetes: Path) -> dict[Path, str]:
         Path(package, path.name.replace("_test.go", "_tests.go")): path.read_text()
         for package in PACKAGES
         for path in sorted((kubernetes / "test/integration" / package).glob("*.go"))
-        if path.name != "main_test.go"
+        if path.name not in LEFT_OUT
     }
     for patch in PATCHES:
         sources = apply_patch(patch, sources)
@@ -89,6 +124,10 @@ def _with_import(text: str) -> str:
     return text.replace("import (", f'import ("{MODULE}/blackbox"', 1) if "blackbox." in text else text
 
 
+def _alias(package: Path) -> str:
+    return "_".join(package.parts)
+
+
 def _main(sources: dict[Path, str]) -> str:
     tests = {
         name: path.parent
@@ -96,6 +135,6 @@ def _main(sources: dict[Path, str]) -> str:
         for name in re.findall(r"^func (Test\w+)\(t \*testing\.T\)", text, re.MULTILINE)
     }
     return MAIN.format(
-        imports="\n".join(sorted({f'"{MODULE}/{package}"' for package in tests.values()})),
-        tests="\n".join(f'{{"{name}", {package.name}.{name}}},' for name, package in tests.items()),
+        imports="\n".join(sorted({f'{_alias(package)} "{MODULE}/{package}"' for package in tests.values()})),
+        tests="\n".join(f'{{"{name}", {_alias(package)}.{name}}},' for name, package in tests.items()),
     )

@@ -19,7 +19,7 @@ class Exclusion(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Selection(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename="kebab"):
-    """Names as `go test` prints them. A name stands for all its subtests."""
+    """Names as `go test` prints them. A name stands for all its subtests, and `*` for any text in one level."""
 
     all: tuple[str, ...]
     quick: tuple[str, ...]
@@ -38,12 +38,16 @@ def read_selection() -> Selection:
 
 def go_pattern(names: Iterable[str]) -> str:
     """The value of -test.run or -test.skip for exactly these tests."""
-    return "|".join("/".join(f"^{re.escape(level)}$" for level in name.split("/")) for name in names)
+    return "|".join("/".join(f"^{_expression(level)}$" for level in name.split("/")) for name in names)
 
 
 def is_within(name: str, parent: str) -> bool:
     """Whether a test is the other one, or a subtest of it."""
-    return f"{name}/".startswith(f"{parent}/")
+    return re.match(f"{_expression(parent)}/", f"{name}/") is not None
+
+
+def _expression(name: str) -> str:
+    return "[^/]*".join(map(re.escape, name.split("*")))
 
 
 def results_of(output: str, wanted: Sequence[str]) -> dict[str, str]:

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
@@ -24,6 +25,7 @@ type request struct {
 	Certificates          []byte          `json:"certificates"`
 	Token                 string          `json:"token"`
 	Gates                 map[string]bool `json:"gates"`
+	PreemptionDisabled    bool            `json:"preemptionDisabled"`
 	BindingTimeoutSeconds int             `json:"bindingTimeoutSeconds,omitempty"`
 }
 
@@ -38,6 +40,7 @@ func StartScheduler(ctx context.Context, server *rest.Config, profiles ...config
 		Certificates:          servingCertificates(server),
 		Token:                 server.BearerToken,
 		Gates:                 featureGates(),
+		PreemptionDisabled:    slices.ContainsFunc(profiles, disablesPreemption),
 		BindingTimeoutSeconds: bindingTimeoutSeconds(profiles),
 	}))
 	var ready bool
@@ -62,6 +65,10 @@ func featureGates() map[string]bool {
 		gates[string(name)] = utilfeature.DefaultFeatureGate.Enabled(name)
 	}
 	return gates
+}
+
+func disablesPreemption(profile config.KubeSchedulerProfile) bool {
+	return profile.Plugins != nil && slices.Contains(profile.Plugins.PostFilter.Disabled, config.Plugin{Name: "DefaultPreemption"})
 }
 
 func bindingTimeoutSeconds(profiles []config.KubeSchedulerProfile) int {
