@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.jobs.job import DisruptionMode, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.membership import LAST_TASK, task_order
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
@@ -64,6 +64,7 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
             not self.is_surplus,
             len(self.occupants),
             first.has_pod_group,
+            first.job.key.kind == COMPOSITE_GROUP,
             -first.started,
             first.size,
             first.pod.key,

@@ -43,3 +43,9 @@
   native: *two
   pods: *pair
   says: belongs to another Workload
+- name: a member of a plain PodGroup goes before a younger one of a tree
+  nodes: {a: {gpus: 2}}
+  composites: {top: {}}
+  native: {x: *child, plain: {}}
+  pods: {l: {<<: *running, started: 1}, m: {<<: *running, in: plain}, h: *high}
+  victims: [m]
