@@ -137,7 +137,7 @@ class JobTurns:
         promises = self._promises
         if held := promises.held_by(pods):
             pods = next_step(self.cluster, pods)
-            if waiting := promises.while_written(pods, now):
+            if waiting := promises.while_under_way(pods, now):
                 return waiting, 0
             held = promises.valid(promises.held_by(pods), now)
         found, steps = allocate_job(self.cluster, pods, budget, self._hints)

@@ -20,7 +20,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import OccupantState
-from dra_scheduling.victims.promises import expiry, has_lost_node, is_void, promised
+from dra_scheduling.victims.promises import expiry, has_lost_node, is_half_evicted, is_void, promised
 from dra_scheduling.victims.victim_search import Victims
 from dra_scheduling.wire import KubernetesObject
 
@@ -63,10 +63,14 @@ class PromisedJobs:
         """Return the promises of these pods."""
         return [one for pod in pods if (one := self._placements.promise_of(pod.metadata.uid)) is not None]
 
-    def while_written(self, pods: Sequence[Pod], now: float) -> list[Outcome]:
-        """Return the outcomes of a job whose promises are being written: one decision must not overtake another."""
-        uids = [pod.metadata.uid for pod in pods]
-        if self._pods.in_flight.isdisjoint(uids) and self._made.keys().isdisjoint(uids):
+    def while_under_way(self, pods: Sequence[Pod], now: float) -> list[Outcome]:
+        """Return the outcomes of a job whose promises must not be replaced yet.
+
+        A placement would overtake their writes, or stop the binder in the middle of evicting a gang.
+        """
+        uids, held = [pod.metadata.uid for pod in pods], self.held_by(pods)
+        is_written = self._pods.in_flight.isdisjoint(uids) and self._made.keys().isdisjoint(uids)
+        if is_written and (not is_half_evicted(self._cluster, held) or is_void(self._cluster, held, now)):
             return []
         found = self._waiting(pods)
         self.retries.update(dict.fromkeys(uids, now + WRITE_SECONDS))

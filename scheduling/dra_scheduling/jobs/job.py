@@ -121,6 +121,13 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
         return root.minimum > 1 or bool(root.children) or root.constraint.is_set
 
     @property
+    def is_evicted_singly(self) -> bool:
+        """Whether no member ever has to be evicted because another one is."""
+        if self.disruption is DisruptionMode.SINGLE:
+            return not any(group.is_whole for group in self.root.walk())
+        return self.disruption is DisruptionMode.MINIMUM and not self.is_gang
+
+    @property
     def is_preemptible(self) -> bool:
         """Whether it may run over its queue's quota and be evicted for it; by KAI's default, below priority 100."""
         return self.preemptibility == PREEMPTIBLE if self.preemptibility else self.priority < NON_PREEMPTIBLE_PRIORITY

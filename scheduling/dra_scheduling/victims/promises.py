@@ -88,6 +88,15 @@ def has_lost_node(cluster: Cluster, promise: Promise) -> bool:
     return state is None or static_refusal(promise.assignment.pod, state.node) is not None
 
 
+def is_half_evicted(cluster: Cluster, promises: Sequence[Promise]) -> bool:
+    """Whether the evictions for one job have begun, and a victim still runs that may have to go with the others."""
+    at = cluster.placements
+    victims = [victim for one in promises if one.assignment.promise for victim in one.assignment.promise.victims]
+    running = [one.key for one in victims if at.takes_room(one.uid) and not at.is_terminating(one.uid)]
+    jobs = map(cluster.jobs.job_of, filter(None, map(cluster.pod, running)))
+    return len(running) < len(victims) and not all(job.is_evicted_singly for job in jobs)
+
+
 def is_leaving(cluster: Cluster, uid: str) -> bool:
     """Whether the pod is terminating, or the victim of a promise."""
     return cluster.placements.is_terminating(uid) or cluster.placements.is_victim(uid)

@@ -294,3 +294,20 @@ def test_only_a_higher_priority_takes_the_zone_of_a_planned_pod(priority: int, p
     world.run(15)
 
     assert world.placed == placed
+
+
+@pytest.mark.parametrize(
+    "group",
+    [{"groups": {"g": {"min": 2}}}, {"native": {"g": {"disruptionMode": {"all": {}}}}}],
+    ids=["gang", "disruption mode"],
+)
+def test_a_promise_stays_until_the_whole_victim_is_evicted_although_the_pod_fits_earlier(group: Json) -> None:
+    member = {"runs": "a", "group" if "groups" in group else "in": "g"}
+    world = decided({**group, "nodes": {"a": {"cpu": 2}}, "pods": {"k": member, "l": member, "h": {"priority": 9}}})
+    assert world.victims == ["k", "l"]
+    world.remove(Pod, "k")
+    world.run(5)
+    assert not world.placed
+    add(world, pods={"l": {**member, "deleting": True}})
+    world.run(1)
+    assert world.placed == {"h": "a"}
