@@ -2,20 +2,26 @@
 
 from collections.abc import Iterable, Mapping
 
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.plan_batch import PlanBatch, PlanRefused
+from dra_scheduling.cycle.plan_batch import PlanBatch
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import keeper_of
+from dra_scheduling.provisioning.provisioning_result import ProvisioningResult, unplaced
 from dra_scheduling.provisioning.waiting_gangs import gangs_of, pending_members
-from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.state.assignments import OutOfBudget, Refused
+
+NO_NODE_NEEDED = Refusal(reason="NoNodeNeeded", message="the existing nodes have room", wake=ClusterEvent.ROOM)
 
 
 def with_whole_gangs(
     cluster: Cluster,
     batch: PlanBatch,
-    taken: Mapping[str, PlanRefused | None],
+    taken: Mapping[str, Refused | None],
     not_before: Mapping[str, float],
     now: float,
 ) -> tuple[str, ...]:
@@ -32,10 +38,27 @@ def with_whole_gangs(
             if until <= now:
                 batch.drop(uid)
                 uids[uid] = None
-            elif isinstance(refused := taken.get(uid), Unschedulable):
+            elif (refused := taken.get(uid)) is not None:
                 batch.postpone(uid, until, refused)
                 del uids[uid]
     return tuple(uids)
+
+
+def with_stuck_gangs_refused(
+    cluster: Cluster, plan: ProvisioningResult, of_nodes: Mapping[str, Refused]
+) -> ProvisioningResult:
+    """Refuse the gangs that get no new node, and whose own search ran out of steps.
+
+    Nothing would come of waiting. Once refused, they may search for victims, which also finds free room.
+    """
+    undecided = [one for one in plan.nominations if isinstance(of_nodes[one.pod.metadata.uid], OutOfBudget)]
+    helped = {cluster.jobs.job_of(one.pod).key for one in undecided if one.node_claim}
+    stuck = {one.pod.key: one.pod for one in undecided if cluster.jobs.job_of(one.pod).key not in helped}
+    return replace(
+        plan,
+        nominations=tuple(one for one in plan.nominations if one.pod.key not in stuck),
+        refused=(*plan.refused, *(unplaced(pod, (NO_NODE_NEEDED,)) for pod in stuck.values())),
+    )
 
 
 def awaits_node(cluster: Cluster, pod: Pod, not_before: Mapping[str, float], now: float) -> bool:

@@ -18,16 +18,17 @@ from dra_scheduling.cycle.forced_deletions import ForcedDeletions
 from dra_scheduling.cycle.group_releases import GroupReleases
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.pending_pods import PendingPods
+from dra_scheduling.cycle.plan_batch import is_for_nodes
 from dra_scheduling.cycle.preempt import Preemption
-from dra_scheduling.cycle.provision import Provisioner, is_for_nodes
+from dra_scheduling.cycle.provision import Provisioner
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import keeper_of
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Unschedulable
-from dra_scheduling.victims.preemptor import Refused, next_step, refused_among
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable
+from dra_scheduling.victims.preemptor import next_step, refused_among
 from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
@@ -69,14 +70,14 @@ class JobTurns:
             elif uid not in found:
                 yield self._take_turn(pod, found, now)
         outcomes = found.values()
-        left = [one for one in outcomes if isinstance(one, Unschedulable) and is_for_nodes(one)]
+        left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
         kept = {one.pod.metadata.uid for one in left}
         others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
         with self._reporter.timed(Phase.PLAN):
             plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
-            if isinstance(condition, Unschedulable) and self._preemption.may_help(condition):
+            if isinstance(condition, Refused) and self._preemption.may_help(condition):
                 self._promises.retries[condition.pod.metadata.uid] = now
         if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
@@ -162,10 +163,7 @@ class JobTurns:
             return True
         if any(keeper_of(self.cluster, one.pod) for one in refused):
             return False
-        # No nodes are planned for a job whose search ran out of steps.
-        if self._preemption.settings.prefer is Prefer.EVICT or not isinstance(refused[0], Unschedulable):
-            return True
-        return self._provisioner.has_given_up(refused[0], now)
+        return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
 
     def _hints(self, pod: Pod) -> NodeHints:
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)

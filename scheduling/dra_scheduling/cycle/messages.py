@@ -8,7 +8,7 @@ from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
-from dra_scheduling.state.assignments import Nominated, OutOfBudget, Unschedulable
+from dra_scheduling.state.assignments import Nominated, Refused, Unschedulable
 
 NOMINATED = "Nominated"
 TIED_TO_PLAN = "WaitingForPlannedPods"
@@ -55,7 +55,7 @@ def tied_to_plan(pod: Pod, nodes: int) -> Unschedulable:
     return Unschedulable(pod=pod, message=message, reasons=(reason,), wake=wake)
 
 
-def is_tied_to_plan(outcome: Unschedulable | OutOfBudget) -> bool:
+def is_tied_to_plan(outcome: Refused) -> bool:
     """Whether nothing but a plan keeps the pod from a node."""
     return any(one.reason == TIED_TO_PLAN for one in outcome.reasons)
 
@@ -78,7 +78,7 @@ def plan_failed(pod: Pod) -> Unschedulable:
     return _without_node(pod, "PlanFailed", "no new node: the plan failed, the log of the scheduler says why")
 
 
-def combine(outcome: Unschedulable, refused: Unschedulable | OutOfBudget) -> Unschedulable:
+def combine(outcome: Refused, refused: Refused) -> Refused:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
     reasons = (*outcome.reasons, *refused.reasons)
     return msgspec.structs.replace(

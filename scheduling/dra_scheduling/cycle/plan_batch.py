@@ -4,13 +4,14 @@ import heapq
 
 import msgspec
 
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.fit.node_unschedulable import starts_with_node
 from dra_scheduling.model.base import Value
-from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
+from dra_scheduling.state.assignments import Refused
+from dra_scheduling.victims.preemptor import refused_among
 
 MOST_PODS = 2_000
 """So many pods go into one plan."""
-
-PlanRefused = Unschedulable | OutOfBudget
 
 
 class PlanSettings(Value, frozen=True, kw_only=True):
@@ -29,8 +30,8 @@ class PlanSettings(Value, frozen=True, kw_only=True):
 class BatchState(Value, frozen=True, kw_only=True):
     """Everything that a batch remembers, for a snapshot."""
 
-    gathered: dict[str, PlanRefused] = msgspec.field(default_factory=dict)
-    postponed: dict[str, Unschedulable] = msgspec.field(default_factory=dict)
+    gathered: dict[str, Refused] = msgspec.field(default_factory=dict)
+    postponed: dict[str, Refused] = msgspec.field(default_factory=dict)
     timers: tuple[tuple[float, str], ...] = ()
     first: float = 0.0
     last: float = 0.0
@@ -62,7 +63,7 @@ class PlanBatch:
     def __len__(self) -> int:
         return len(self._gathered) + len(self._postponed)
 
-    def gather(self, uid: str, refused: PlanRefused, now: float) -> None:
+    def gather(self, uid: str, refused: Refused, now: float) -> None:
         """Let the pod be part of the next plan."""
         if not self._gathered:
             self._first = now
@@ -70,7 +71,7 @@ class PlanBatch:
             self._last = now
         self._gathered[uid] = refused
 
-    def postpone(self, uid: str, until: float, refused: Unschedulable) -> None:
+    def postpone(self, uid: str, until: float, refused: Refused) -> None:
         """Let the pod be gathered at that time; a pod that is postponed already keeps its time."""
         if uid not in self._postponed:
             heapq.heappush(self._timers, (until, uid))
@@ -110,7 +111,7 @@ class PlanBatch:
         return not self._gathered
 
     @property
-    def refusals(self) -> dict[str, PlanRefused]:
+    def refusals(self) -> dict[str, Refused]:
         """What refused each pod, gathered or postponed."""
         return {**self._postponed, **self._gathered}
 
@@ -121,3 +122,9 @@ class PlanBatch:
             del self._gathered[uid]
         self._first = now - self._settings.max_seconds
         return tuple(ordered)
+
+
+def is_for_nodes(cluster: Cluster, outcome: Refused) -> bool:
+    """Whether a plan could help: the nodes refuse the pod, and it is no daemon that only waits for its own node."""
+    is_refused = bool(refused_among(cluster, (outcome,))) and all(reason.nodes for reason in outcome.reasons)
+    return is_refused and not starts_with_node(outcome.pod)

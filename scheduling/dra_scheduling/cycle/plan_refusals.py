@@ -6,16 +6,16 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.plan_batch import PlanRefused
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Refused
 from dra_scheduling.volumes.pod_volumes import VOLUME_CHANGES
 
 
 class KeptRefusal(Value, frozen=True, kw_only=True):
     """What a plan held against a pod; with `is_current` nothing has changed since that could help the pod."""
 
-    refused: PlanRefused
+    refused: Refused
     is_current: bool
     since: float
 
@@ -28,7 +28,7 @@ class KeptRefusal(Value, frozen=True, kw_only=True):
 class _Refusal(msgspec.Struct, frozen=True, kw_only=True):
     """What a plan held against a pod; it holds until supply changes, and for a while only."""
 
-    refused: PlanRefused
+    refused: Refused
     revision: tuple[int, ...]
     since: float
 
@@ -78,7 +78,7 @@ class PlanRefusals:
         is_current = one.revision == self._revision_for(one.refused)
         return KeptRefusal(refused=one.refused, is_current=is_current, since=one.since)
 
-    def _revision_for(self, refused: PlanRefused) -> tuple[int, ...]:
+    def _revision_for(self, refused: Refused) -> tuple[int, ...]:
         """Return what changes with the supply of the pod: devices that many nodes reach are there for new ones, too."""
         cluster, wake = self._cluster, refused.wake
         return (

@@ -13,11 +13,11 @@ from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.messages import is_tied_to_plan
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
-from dra_scheduling.state.assignments import Outcome
+from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.occupants import Occupants
-from dra_scheduling.victims.preemptor import Preemptor, Refused, preemptor_of
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.victim_search import Victims
 

@@ -15,7 +15,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.gang_batches import awaits_node, node_holds, with_whole_gangs
+from dra_scheduling.cycle.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
 from dra_scheduling.cycle.messages import (
     combine,
     is_tied_to_plan,
@@ -27,14 +27,13 @@ from dra_scheduling.cycle.messages import (
     plan_only,
 )
 from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker
-from dra_scheduling.cycle.plan_batch import PlanBatch, PlanRefused, PlanSettings
+from dra_scheduling.cycle.plan_batch import PlanBatch, PlanSettings, is_for_nodes
 from dra_scheduling.cycle.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.planned_pods import PlannedPods
 from dra_scheduling.cycle.provision_state import ProvisionState
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.terminating_pods import TerminatingPods
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
-from dra_scheduling.fit.node_unschedulable import starts_with_node
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -49,7 +48,7 @@ from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
 from dra_scheduling.provisioning.provisioning_result import unplaced
 from dra_scheduling.provisioning.waiting_gangs import gang_of
-from dra_scheduling.state.assignments import Nominated, Outcome, Unschedulable
+from dra_scheduling.state.assignments import Nominated, Outcome, Refused
 from dra_scheduling.wire import KubernetesObject
 
 PLAN_LIMIT_SECONDS = 10.0
@@ -168,7 +167,7 @@ class Provisioner:
     def consider(self, outcome: Outcome, now: float) -> Outcome | Nominated | None:
         """Return what the pod is to be told, or None for a pod that is going to be planned for first."""
         uid = outcome.pod.metadata.uid
-        if not isinstance(outcome, Unschedulable) or not is_for_nodes(outcome):
+        if not isinstance(outcome, Refused) or not is_for_nodes(self._cluster, outcome):
             self.forget(uid)
             return outcome
         keeper = keeper_of(self._cluster, outcome.pod)
@@ -183,14 +182,14 @@ class Provisioner:
             return nominated_behind_others(outcome.pod, node)
         return self._gather(outcome, now)
 
-    def has_given_up(self, outcome: Unschedulable, now: float) -> bool:
+    def has_given_up(self, outcome: Refused, now: float) -> bool:
         """Whether no new node can help the pod: there is no NodePool, a plan said so just now, or a launch failed."""
         known = self._refusals.get(outcome.pod.metadata.uid)
         if known is not None:
             return known.is_current or not known.since or now < known.since + REPLAN_SECONDS
-        return not self._cluster.inventory.pools or not is_for_nodes(outcome)
+        return not self._cluster.inventory.pools or not is_for_nodes(self._cluster, outcome)
 
-    def _gather(self, outcome: Unschedulable, now: float) -> Unschedulable | None:
+    def _gather(self, outcome: Refused, now: float) -> Refused | None:
         """Add the pod to a batch unless its last refusal still holds; return that refusal."""
         uid = outcome.pod.metadata.uid
         known = self._refusals.get(uid)
@@ -254,14 +253,15 @@ class Provisioner:
         return taken
 
     def plan(
-        self, refused: Sequence[Unschedulable], expected: ExpectedDevices, now: float
+        self, refused: Sequence[Refused], expected: ExpectedDevices, now: float
     ) -> Generator[int, None, Decisions]:
         """Yield the steps of planning for pods that no node takes; return what is to become of the pods.
 
         NodeClaims count as being written until `written` or `not_written` is called for each.
         """
         of_nodes = {one.pod.metadata.uid: one for one in refused}
-        results = yield from self._plans([one.pod for one in refused], expected, now)
+        plans = yield from self._plans([one.pod for one in refused], expected, now)
+        results = [with_stuck_gangs_refused(self._cluster, one, of_nodes) for one in plans]
         claims: dict[str, NodeClaim] = {}
         for result in results:
             self.planned.follow(result)
@@ -349,7 +349,7 @@ class Provisioner:
         self,
         nomination: Nomination,
         planned: NodeClaim | None,
-        refused: Unschedulable,
+        refused: Refused,
         expected: ExpectedDevices,
         now: float,
     ) -> PodCondition:
@@ -373,7 +373,7 @@ class Provisioner:
             return combine(refused, unplaced(nomination.pod, (waiting,)))
         return nominated_to_node(nomination.pod, nomination.node)
 
-    def _keep(self, outcome: Unschedulable, refused: PlanRefused, now: float) -> Unschedulable:
+    def _keep(self, outcome: Refused, refused: Refused, now: float) -> Refused:
         uid = outcome.pod.metadata.uid
         self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now))
         if is_tied_to_plan(outcome) or self.planned.may_cause(refused.wake):
@@ -386,11 +386,6 @@ class Provisioner:
             nodes = tainted_nodes(self._cluster, outcome.pod, self._settings.gate_seconds)
             self._batch.postpone(uid, min((one.until for one in nodes if one.until > now), default=now), outcome)
         return combine(outcome, refused)
-
-
-def is_for_nodes(outcome: Unschedulable) -> bool:
-    """Whether a plan could help: the nodes refuse the pod, and it is no daemon that only waits for its own node."""
-    return all(reason.nodes for reason in outcome.reasons) and not starts_with_node(outcome.pod)
 
 
 def _moment(now: float) -> str:

@@ -116,6 +116,7 @@ class Nominated(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     node: str = ""
 
 
+Refused = Unschedulable | OutOfBudget
 Outcome = Assignment | Unschedulable | Waiting | OutOfBudget
 
 

@@ -16,10 +16,9 @@ from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD,
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.state.assignments import Outcome, OutOfBudget, Unschedulable
+from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
 
-Refused = Unschedulable | OutOfBudget
 NEVER = "Never"
 COUNTED_CLASSES = 4
 """Of a gang's classes of pods, so many get a bound of their own."""
@@ -85,11 +84,11 @@ def next_step(cluster: Cluster, pods: Sequence[Pod]) -> Sequence[Pod]:
 
 
 def refused_among(cluster: Cluster, outcomes: Sequence[Outcome]) -> list[Refused]:
-    """Return the outcomes of a job's turn that call for victims.
+    """Return the outcomes of a job's turn that call for new nodes or victims.
 
     A single pod that ran out of steps goes on with other nodes at its next try. A gang would only start over.
     """
-    refused = (one for one in outcomes if isinstance(one, Unschedulable | OutOfBudget))
+    refused = (one for one in outcomes if isinstance(one, Refused))
     return [one for one in refused if isinstance(one, Unschedulable) or cluster.jobs.job_of(one.pod).is_gang]
 
 

@@ -12,6 +12,9 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.cycle import job_turns
 from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims import actions
 from dra_scheduling.victims.actions import SearchResult, find_victims
@@ -75,22 +78,41 @@ def test_a_victim_that_only_moving_a_member_spares_is_put_back_after_the_steps_h
     assert len(found.victims.pods) == 31
 
 
-@pytest.mark.parametrize(("small", "victims"), [(4, 2), (3, 0)], ids=["too little room", "room that it did not find"])
-def test_a_gang_whose_placement_runs_out_of_steps_evicts_what_it_needs(
-    small: int, victims: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+def hard_gang(small: int, supply: Json) -> VictimWorld:
     nodes = {f"n{number}": {"cpu": f"{8000 + number}m"} for number in range(9)}
     pods: Json = {f"l-{name}": {"runs": name, "cpu": 8} for name in list(nodes)[5:]}
     pods |= {
         name: {"count": count, "cpu": cpu, "group": "g", "priority": 9}
         for name, count, cpu in (("a", 3, small), ("b", 5, 5))
     }
-    world = VictimWorld(objects_of({"nodes": nodes, "pods": pods, "groups": {"g": {"min": 8}}}))
+    world = {"nodes": nodes, "pods": pods, "groups": {"g": {"min": 8}}, **supply}
+    return VictimWorld(objects_of(world), SchedulerSettings(plan=PlanSettings() if supply else None))
+
+
+@pytest.mark.parametrize("supply", [{}, {"pools": {"default": {}}, "types": {"tiny": {"cpu": 1}}}])
+@pytest.mark.parametrize(("small", "victims"), [(4, 2), (3, 0)], ids=["too little room", "room that it did not find"])
+def test_a_gang_whose_placement_runs_out_of_steps_evicts_what_it_needs(
+    small: int, victims: int, supply: Json, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+    world = hard_gang(small, supply)
     world.run()
+    world.run(2 if supply else 0)
     world.finish_evictions()
     world.run()
     assert (len(world.victims), len(world.placed)) == (victims, 8), world.says
+
+
+def test_a_gang_whose_placement_runs_out_of_steps_gets_a_node_before_victims(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(job_turns, "POD_STEPS", 100)
+    world = hard_gang(4, {"pools": {"default": {}}, "types": {"large": {"cpu": 64}}})
+    claims = []
+    for _ in range(15):
+        for claim in [order.claim for one in world.run(2) for order in one.node_claims]:
+            claims.append(claim)
+            world.put(claim)
+            world.scheduler.observe(NodeClaimWrite(claim.name, WriteResult.DONE), world.now)
+    assert (len(claims), world.victims) == (1, []), world.says
 
 
 def test_no_pod_is_evicted_needlessly_whenever_the_time_is_up() -> None:
