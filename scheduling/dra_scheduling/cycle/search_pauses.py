@@ -64,7 +64,8 @@ class SearchPauses:
         shared = self._by_signature.get(preemptor.signature) if self._by_signature else None
         if shared is None or shared.until <= now or shared.searcher not in self._by_job:
             return None
-        self._by_job[preemptor.uid] = shared
+        # The searcher may have been woken since, by a change that this job came too late for.
+        shared = self._by_job[preemptor.uid] = replace(shared, restart_at=self._by_job[shared.searcher].restart_at)
         return SearchResult(message=shared.message, retry_at=shared.retry_at)
 
     def next_turn(self, preemptor: Preemptor, now: float) -> SearchTurn:

@@ -85,3 +85,18 @@ def test_nodes_that_affinity_rules_out_are_not_searched() -> None:
     world = CountingWorld({"h": {"priority": 9, "cpu": 3, "affinity": [{"by": "host", "of": {"on": "n29"}}]}})
     world.run()
     assert world.victims == ["l-n29"]
+
+
+def test_a_pod_does_not_inherit_a_result_that_a_change_has_outdated() -> None:
+    pod = {"priority": 9, "ports": [80, 81], "needs": {"host": NODES[:8]}}
+    world = CountingWorld({"first": pod})
+    world.run()
+    world.remove(Pod, "x-n00")
+    world.run()
+    world.put(objects_of({"pods": {"second": pod}})[-1])
+    world.run()
+    world.remove(Pod, "first")
+    assert world.victims == []
+
+    world.run(20)
+    assert world.victims == ["l-n00"]
