@@ -111,7 +111,8 @@ class EntryReader(NamedTuple):
         last = last if last is not None and last.uid == uid else None
         held = self._results(key, claim, users)
         payer = None if held is None else self._holder(claim, users, last)
-        inputs: set[PoolKey | JobKey] = {*_groups_of(claim)}
+        inputs: set[PoolKey | JobKey] = set()
+        inputs.update(*map(self.sources.jobs.kubernetes.path, _groups_of(claim)))
         if held is None or payer is None:
             inputs.update(one.device_id.pool_key for one in (held.results if held and users else ()))
             own = self._pending(key, claim, users, held)
@@ -194,7 +195,7 @@ class EntryReader(NamedTuple):
 
     def _group_queue(self, group: JobKey, pending: Collection[ClaimUser]) -> str:
         """Return the queue of a group without placed pods: that of its pending pods, or else the one that it names."""
-        job = self.sources.jobs.get(group)
+        job = self.sources.jobs.get(self.sources.jobs.kubernetes.root_of(group))
         # The default is also what a group of another scheduler has.
         named = "" if job is None or job.queue == DEFAULT_QUEUE else job.queue
         return min((user.payer.queue for user in pending), default=named)

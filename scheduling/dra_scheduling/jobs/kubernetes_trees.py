@@ -70,14 +70,16 @@ class KubernetesTrees:
 
     def root_of(self, key: JobKey) -> JobKey:
         """Return the topmost ancestor, which need not exist; of a cycle, the first by name."""
-        path: dict[JobKey, int] = {}
-        while key not in path:
-            path[key] = len(path)
-            parent = _parent(self._groups.get(key))
-            if parent is None:
-                return key
-            key = parent
-        return min(list(path)[path[key] :])
+        path = self.path(key)
+        again = _parent(self._groups.get(path[-1]))
+        return path[-1] if again is None else min(path[path.index(again) :])
+
+    def path(self, key: JobKey) -> list[JobKey]:
+        """Return the group and its ancestors, each once."""
+        path = {key: None}
+        while (parent := _parent(self._groups.get(key))) is not None and parent not in path:
+            path[parent], key = None, parent
+        return list(path)
 
     def job(self, key: JobKey) -> Job | None:
         """Return the job of a root, None for any other key."""

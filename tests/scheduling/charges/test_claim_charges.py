@@ -83,3 +83,15 @@ def test_the_annotation_of_special_claims_changes_no_charge(by: str) -> None:
 
     cluster.remove(ResourceClaim, claim.key)
     assert gpus(cluster.charges.charged("q")) == 0
+
+
+def test_the_claim_of_a_child_group_without_pods_is_charged_to_the_queue_of_its_root() -> None:
+    child = read(merged(GROUP, {"spec": {"parentCompositePodGroupName": "mid"}}))
+    top, mid = gpu_manifests({"composites": {"top": {}, "mid": {"parentCompositePodGroupName": "top"}}})
+    for order in permutations([read(group_claim()), child, read(mid), labelled(top, "q")]):
+        cluster = cluster_of({"quotas": {"q": 0}})
+        for value in order:
+            cluster.apply(value)
+            cluster.charges.total()
+
+        assert gpus(cluster.charges.charged("q")) == 1
