@@ -191,11 +191,8 @@ class JobIndex:
         """Take over an object. Only the watchers are told, since it concerns no pods but the members."""
         meta = value.metadata
         match value:
-            case PodGroup() if is_relay(meta):
-                self._regroup(self._pods(self._owners.set_relay(value.key, meta)))
             case PodGroup():
-                self.groups[JobKey(*value.key)] = value
-                self.set_job(JobKey(*value.key), job_of_group(value))
+                self._set_pod_group(value.key, value)
             case KubernetesPodGroup() | CompositePodGroup():
                 self._set_kubernetes_group(JobKey(meta.namespace, meta.name, KIND_NAMES[type(value)]), value)
             case KubernetesWorkload():
@@ -223,12 +220,17 @@ class JobIndex:
         elif kind is KubernetesWorkload:
             self._describe(self.kubernetes.set_workload(key, None))
         elif kind is PodGroup:
-            self._regroup(self._pods(self._owners.set_relay(key, None)))
-            self.groups.pop(JobKey(*key), None)
-            self.set_job(JobKey(*key), None)
+            self._set_pod_group(key, None)
         else:
             self._set_kubernetes_group(JobKey(*key, KIND_NAMES[kind]), None)
         return ClusterEvent.NOTHING
+
+    def _set_pod_group(self, key: ObjectKey, value: PodGroup | None) -> None:
+        """Take over a relay or a job. An edit of its owner references turns one into the other."""
+        relay, group = (value.metadata, None) if value and is_relay(value.metadata) else (None, value)
+        self._regroup(self._pods(self._owners.set_relay(key, relay)))
+        if exchange(self.groups, JobKey(*key), group) or group:
+            self.set_job(JobKey(*key), job_of_group(group) if group else None)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
         exchange(self.groups, key, group)

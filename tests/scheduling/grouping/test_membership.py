@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from dra_builders.groups import member_of, pod_group
 from dra_builders.shorthand import Json
@@ -219,3 +220,13 @@ def test_a_group_of_another_namespace_cannot_be_joined() -> None:
     cluster = cluster_with(read(pod_group("g", {"namespace": "other"})), owned("Pod", **member_of("g")))
 
     assert fault_in(cluster) == "PodGroup default/g does not exist"
+
+
+def test_a_relay_that_loses_its_owner_is_an_ordinary_group() -> None:
+    (relay,) = relays_of({"Workflow": {"project": "q"}}, "u")
+    orphan = PodGroup(replace(relay.metadata, owner_references=()))
+    cluster = cluster_with(owned("Pod", "Workflow"), relay, orphan)
+    assert (job_in(cluster).queue, len(cluster.jobs.groups)) == ("default-queue", 1)
+
+    cluster.apply(relay)
+    assert (job_in(cluster).queue, len(cluster.jobs.groups)) == ("q", 0)
