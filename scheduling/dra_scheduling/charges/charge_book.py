@@ -9,7 +9,7 @@ from collections.abc import Iterable
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
-from dra_scheduling.charges.queue_sums import ChargeEntry, QueueSums, Stage, TouchedQueues
+from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 
@@ -87,6 +87,10 @@ class ChargeBook:
             move_member(self._by_input, key, None, one)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
 
+    def _is_unused(self, queue: str) -> bool:
+        """Whether it is only a name from a label, with nothing requested. Users can make up any number of these."""
+        return queue not in self.reader.sources.tree.objects and not self.sums.get(queue, Figure.REQUESTED)
+
     def _replace(
         self, key: ObjectKey, before: ChargeEntry | None, now: ChargeEntry | None, estimated: set[ObjectKey]
     ) -> None:
@@ -97,6 +101,8 @@ class ChargeBook:
         self.changes += 1
         estimated.discard(key)
         self.sums.replace(before, now)
+        if before is not None and self._is_unused(before.payer.queue):
+            self.touched_queues.discard(before.payer.queue)
         if before is not None:
             self.releases += _is_release(before, now)
         if now is not None and now.demand.least != now.demand.most:

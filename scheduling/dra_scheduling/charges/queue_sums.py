@@ -70,6 +70,10 @@ class TouchedQueues:
         self._marks[queue] = self._mark = self._mark + 1
         self._marks.move_to_end(queue)
 
+    def discard(self, queue: str) -> None:
+        """Forget a name that nobody will ask about."""
+        self._marks.pop(queue, None)
+
     def since(self, mark: int) -> tuple[int, list[str]]:
         """Return the next mark, and the queues that were touched after this one."""
         return self._mark, list(takewhile(lambda queue: self._marks[queue] > mark, reversed(self._marks)))

@@ -53,6 +53,10 @@ class JobOrder:
             finally:
                 self._queue.put_back(batch, now)
             return
+        if len(self._touched) > len(self._queue) + len(self._cluster.queues):
+            # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
+            self._touched.clear()
+            self._serving = None
         self._positions, self._refused_early = JobPositions(self._cluster), set()
         self._sort_in(now)
         for heap in self._heaps_in_order(decided):

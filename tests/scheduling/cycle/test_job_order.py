@@ -4,6 +4,7 @@ from collections import Counter
 from random import Random
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
@@ -15,7 +16,9 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import QUEUE_LABEL
-from dra_scheduling.wire import KubernetesObject, read
+from dra_scheduling.model.queues import QueueStatus
+from dra_scheduling.queues.queue_status import figures_of, queue_status
+from dra_scheduling.wire import KubernetesObject, read, write
 
 NOW = 2e9
 GPU = "nvidia.com/gpu"
@@ -164,3 +167,27 @@ def test_a_queue_whose_first_pod_backs_off_is_ranked_by_the_next() -> None:
     loop.scheduler.observe(BindRequestWrite(ObjectKey("default", "b1"), "b1", WriteResult.REFUSED), NOW)
 
     assert loop.placed(steps=1) == ["b2"]
+
+
+def test_the_name_of_an_unknown_queue_is_forgotten_with_its_pods() -> None:
+    loop = Loop(1)
+    loop.add(queue("a"))
+    for number in range(30):
+        loop.add(pods={"p": pod(f"typo-{number}")})
+        loop.placed()
+        loop.remove("p")
+
+    assert not loop.scheduler.cluster.charges.touched_since(0)[1]
+    assert len(loop.scheduler._pods.queue.touched_queues) < 5  # noqa: SLF001  memory shows nowhere else
+
+
+def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_readable() -> None:
+    loop = Loop(8)
+    loop.add(queue("a"), queue("b"), pods={"a": pod("a", count=3, asks={GPU: 2**62}), "b": pod("b", count=8)})
+    assert Counter(name[0] for name in loop.placed()) == {"b": 8}
+
+    figures = figures_of(loop.scheduler.cluster.shares.current(), "a", (), {})
+    written = replace(queue("a"), status=queue_status(figures, QueueStatus(), ""))
+
+    assert figures.fair_share["gpu"] == 4 * 10**9
+    assert read(write(written)) == written
