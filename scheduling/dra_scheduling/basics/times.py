@@ -56,3 +56,8 @@ def _part(number: str, unit: int) -> int:
     whole, _, fraction = number.partition(".")
     scale: int = 10 ** len(fraction)
     return int(whole or 0) * unit + int(fraction or 0) * unit // scale
+
+
+def doubling_pause(failures: int, first: float, longest: float) -> float:
+    """Return the pause after so many failures: `first` after one, and twice as long after each further one."""
+    return min(longest, first * 2.0 ** min(max(failures, 1) - 1, 30))

@@ -4,10 +4,10 @@ from collections.abc import Callable, Iterable
 
 from msgspec import field
 
-from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_nodes import with_failure
-from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue, backoff
+from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
@@ -17,7 +17,7 @@ from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
 from dra_scheduling.wire import KubernetesObject
 
-EVICTION_BACKOFFS = 30
+FIRST_EVICTION_PAUSE = 60.0
 LONGEST_EVICTION_PAUSE = 3_600.0
 
 
@@ -123,7 +123,7 @@ class PendingPods:
         request, failures = self._failed.get(pod.key), self.queue.failures_of(pod.metadata.uid)
         if request is None or request.spec.promise is not None or failures.count <= 1:
             return 0.0
-        return failures.last + min(EVICTION_BACKOFFS * backoff(failures.count), LONGEST_EVICTION_PAUSE)
+        return failures.last + doubling_pause(failures.count - 1, FIRST_EVICTION_PAUSE, LONGEST_EVICTION_PAUSE)
 
     def _retry_regrouped(self, now: float) -> None:
         if self._regrouped:

@@ -13,6 +13,7 @@ from typing import TypeVar
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.order import Turn
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.devices.ledger import special_owner
@@ -41,7 +42,7 @@ Claim = ResourceClaim | PersistentVolumeClaim
 
 def backoff(failures: int) -> float:
     """Return the pause in seconds after so many failures: 1, 2, 4 and so on up to 300."""
-    return min(LONGEST_BACKOFF, FIRST_BACKOFF * 2.0 ** min(max(failures, 1) - 1, 30))
+    return doubling_pause(failures, FIRST_BACKOFF, LONGEST_BACKOFF)
 
 
 class Depth(msgspec.Struct, frozen=True, kw_only=True):

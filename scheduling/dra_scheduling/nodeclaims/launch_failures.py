@@ -8,7 +8,7 @@ Only the offering that failed is backed off, until machines have failed in two z
 from collections.abc import Iterable
 
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.instancetypes import FailedOffering, Failure, InstanceType
@@ -157,7 +157,7 @@ def _is_older(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -
 
 
 def _pause(failures: int) -> float:
-    return min(LONGEST_PAUSE, FIRST_PAUSE * 2.0 ** min(failures - 1, 16))
+    return doubling_pause(failures, FIRST_PAUSE, LONGEST_PAUSE)
 
 
 def _last_failure(instance_type: InstanceType, failure: Failure) -> float:

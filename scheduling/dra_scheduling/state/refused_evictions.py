@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 
+from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.model.base import Value
 
 FIRST_PAUSE = 10.0
@@ -10,10 +11,10 @@ LONGEST_ANSWER = 400
 
 
 class RefusedEviction(Value, frozen=True):
-    """The pod is no victim for `pause` seconds, which end at `until`."""
+    """After `count` refusals, the pod is no victim before `until`."""
 
     answer: str = ""
-    pause: float = 0.0
+    count: int = 0
     until: float = 0.0
 
 
@@ -34,6 +35,7 @@ class RefusedEvictions:
         """Spare the pod for twice as long as the last time. Each member of a gang reports the same refusal."""
         if now < self.of(uid).until:
             return
-        pause = min(2 * self.of(uid).pause or FIRST_PAUSE, LONGEST_PAUSE)
+        count = self.of(uid).count + 1
+        until = now + doubling_pause(count, FIRST_PAUSE, LONGEST_PAUSE)
         recent = {key: one for key, one in self.state.items() if now < one.until + LONGEST_PAUSE}
-        self.state = recent | {uid: RefusedEviction(answer[:LONGEST_ANSWER], pause, now + pause)}
+        self.state = recent | {uid: RefusedEviction(answer[:LONGEST_ANSWER], count, until)}

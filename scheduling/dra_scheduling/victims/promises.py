@@ -58,11 +58,11 @@ def _victims_by_member(cluster: Cluster, found: Victims) -> list[list[Occupant]]
     lists all victims then, because members evict in parallel.
     """
     pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
-    pauses = {one: cluster.refused_evictions.of(one.pod.metadata.uid).pause for one in pods}
-    is_sequence = any(pauses.values()) and len(pods) <= MOST_IN_SEQUENCE
+    refusals = {one: cluster.refused_evictions.of(one.pod.metadata.uid).count for one in pods}
+    is_sequence = any(refusals.values()) and len(pods) <= MOST_IN_SEQUENCE
     first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
     parts: list[list[Occupant]] = [[] for _ in found.assignments]
-    for one in sorted(pods, key=lambda one: (-pauses[one], one.pod.key)):
+    for one in sorted(pods, key=lambda one: (-refusals[one], one.pod.key)):
         parts[0 if is_sequence else first_on.get(one.node, 0)].append(one)
     return parts
 
