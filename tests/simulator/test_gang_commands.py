@@ -77,6 +77,7 @@ def test_a_sound_group_has_no_finding() -> None:
         ({"groups": {"g": {"namespace": "other"}}}, "warning Pod .* another namespace"),
         ({"groups": {"g": {"required": "row"}}}, "error PodGroup .* no level row"),
         ({"groups": {"g": {"required": "rack", "preferred": "block"}}}, "warning PodGroup .* no effect"),
+        ({"groups": {"g": {"spec": {"schedulingBackoff": 1}}}}, "warning PodGroup .* tried until it is placed"),
         ({"topologies": {}}, "warning PodGroup .* Topology default does not exist"),
         ({"nodes": {"a": {}}}, "warning Topology .* no node has the label rack"),
         ({"nodes": SOUND["nodes"] | {"b": {}}}, "warning Topology .* 1 of 2 nodes lack the label rack"),

@@ -8,9 +8,11 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_operating.core import ToldCore
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.base import ObjectMeta
@@ -146,3 +148,18 @@ def test_half_a_gang_that_is_bound_is_completed_in_its_rack(half: tuple[World, A
     world.add(*objects(racks("3:a 1:b")), replace(first.pod, spec=replace(first.pod.spec, node_name=first.node)))
 
     assert [(one.node, one.gang, one.follows) for one in world.decide().assignments] == [("n0", (), "")]
+
+
+def test_fifty_failed_tries_of_a_gang_leave_nothing_behind() -> None:
+    """KAI-Scheduler#1217."""
+    nodes = {f"n{number}": {"gpus": 4} for number in range(15)}
+    pods = {"p": {"count": 16, "gpus": 4, "group": "g"}}
+    world = VictimWorld(objects_of({"nodes": nodes, "groups": {"g": {"min": 16}}, "pods": pods}))
+    for _ in range(50):
+        assert sum(len(one.conditions) for one in world.run(SAFETY_NET)) == 16
+        world.assert_consistent()
+
+    world.put(*objects({"nodes": {"last": {"gpus": 4}}}))
+    world.run(1)
+
+    assert len(set(world.placed.values())) == 16
