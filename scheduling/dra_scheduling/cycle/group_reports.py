@@ -77,7 +77,7 @@ def _report(
     pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
     pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
     completed = list(filter(has_completed, members))
-    scheduled = _progress(cluster, job, [*placed, *completed], pending) or _refused(pending, waiting)
+    scheduled = _progress(cluster, job, [*placed, *completed], pending) or _why_pending(cluster, pending, waiting)
     return GroupReport(
         key=job.key,
         uid=job.uid,
@@ -122,6 +122,15 @@ def _refused(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) 
             if reason != NOT_CREATED:
                 return Condition(SCHEDULED, "False", reason, outcome.message)
     return Condition(SCHEDULED, "False", PENDING, "no decision yet")
+
+
+def _why_pending(cluster: Cluster, pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+    """Prefer a failed bind to the passing reasons that members give while they back off from it."""
+    refused = _refused(pending, waiting)
+    for pod in pending if refused.reason in PASSING_REASONS else ():
+        if why := cluster.placements.bind_failure(pod):
+            return Condition(SCHEDULED, "False", "BindFailed", f"pod {pod.metadata.name} was not bound: {why}")
+    return refused
 
 
 def _stale(cluster: Cluster, job: Job, placed: Sequence[Pod]) -> Condition | None:

@@ -124,6 +124,11 @@ class Commitments:
         request = self._own_request(pod)
         return bool(request and request.spec.gang and request.spec.gang.after)
 
+    def bind_failure(self, pod: Pod) -> str:
+        """Return why the pod's BindRequest has failed; empty if it has not."""
+        request = self._own_request(pod)
+        return request.status.reason if request and request.phase == FAILED and _is_for(request, pod) else ""
+
     def takes_room(self, pod_uid: str) -> bool:
         """Whether the pod is counted on a node."""
         return pod_uid in self._key_of

@@ -12,6 +12,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_operating.core import ToldCore
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.group_reports import group_report
 from dra_scheduling.cycle.queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
@@ -163,3 +164,14 @@ def test_fifty_failed_tries_of_a_gang_leave_nothing_behind() -> None:
     world.run(1)
 
     assert len(set(world.placed.values())) == 16
+
+
+def test_a_group_that_backs_off_names_the_member_that_failed() -> None:
+    world = World(racks("2:a"), PAIR)
+    first, second = map(failed, world.decide().assignments)
+    world.add(first, replace(second, status=replace(second.status, reason="denied")))
+
+    (job,) = world.scheduler.cluster.jobs
+    found = group_report(world.scheduler.cluster, job, {}).scheduled
+
+    assert (found.reason, found.message) == ("BindFailed", "pod p-01 was not bound: denied")
