@@ -1,5 +1,7 @@
 """The texts of pod conditions and Events about NodeClaims."""
 
+from typing import TypeVar
+
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_repeated_hints
@@ -11,6 +13,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.state.assignments import Nominated, Refused, Unschedulable
 
 NOMINATED = "Nominated"
+R = TypeVar("R", bound=Refused)
 TIED_TO_PLAN = "WaitingForPlannedPods"
 
 
@@ -78,7 +81,7 @@ def plan_failed(pod: Pod) -> Unschedulable:
     return _without_node(pod, "PlanFailed", "no new node: the plan failed, the log of the scheduler says why")
 
 
-def combine(outcome: Refused, refused: Refused) -> Refused:
+def combine(outcome: R, refused: Refused) -> R:
     """Return the refusal of the nodes followed by the refusal of the plan for a new one."""
     reasons = (*outcome.reasons, *refused.reasons)
     return msgspec.structs.replace(

@@ -125,10 +125,6 @@ class JobIndex:
         found = ((at.pods[key], at.node_of(key)) for key in filter(at.is_committed, self._keys(job)))
         return [one for one in found if not one[0].metadata.is_deleting]
 
-    def has_minimum(self, job: Job) -> bool:
-        """Whether the job is satisfied."""
-        return job.root.is_satisfied(self.tally(job).counts)
-
     def counts(self, job: Job) -> Counter[str]:
         """Return, by leaf, how many members count towards the minimum: those that are placed or have succeeded."""
         return self.tally(job).counts.copy()

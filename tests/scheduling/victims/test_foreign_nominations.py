@@ -4,7 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
-from dra_cases.victim_worlds import VictimWorld, objects_of
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.model.pods import Pod
 
 NODES = {"a": {"cpu": 2}, "b": {"cpu": 4}, "small": {"cpu": "1m"}}
