@@ -1,8 +1,13 @@
 """The undo log of a statement: the inverse of every step, newest last."""
 
+from bisect import bisect_left
 from collections.abc import Callable
 
 Inverse = Callable[[], object]
+
+
+def _nothing() -> None:
+    """Take the place of a dropped inverse, so that checkpoints stay valid."""
 
 
 class Journal:
@@ -12,10 +17,11 @@ class Journal:
     in the opposite order, at the cost of what was done.
     """
 
-    __slots__ = ("_inverses", "is_open", "is_undoing", "undone")
+    __slots__ = ("_inverses", "_private", "is_open", "is_undoing", "undone")
 
     def __init__(self) -> None:
         self._inverses: list[Inverse] = []
+        self._private: list[int] = []
         self.is_undoing = False
         """Whether steps are being undone just now."""
         self.is_open = False
@@ -43,6 +49,17 @@ class Journal:
         if self.is_open and not self.is_undoing:
             self._inverses.append(inverse)
 
+    def note_private(self, inverse: Inverse) -> None:
+        """Keep what undoes a step that changes only a plan's own objects, and nothing of the cluster."""
+        if self.is_open and not self.is_undoing:
+            self._private.append(len(self._inverses))
+            self._inverses.append(inverse)
+
+    def drop_private(self, length: int) -> None:
+        """Free the private inverses after the first `length` steps: their plan will not go back to an earlier state."""
+        while self._private and self._private[-1] >= length:
+            self._inverses[self._private.pop()] = _nothing
+
     def rollback(self, length: int) -> None:
         """Undo all steps but the first `length`. To be asked for more than there are is a `ValueError`."""
         if length > len(self._inverses):
@@ -53,6 +70,7 @@ class Journal:
                 self._inverses.pop()()
                 self.undone += 1
         finally:
+            del self._private[bisect_left(self._private, len(self._inverses)) :]
             self.is_undoing = False
 
     def close(self) -> None:

@@ -32,7 +32,7 @@ class ExistingNodes:
         # A node that refused one pod of a group refuses the others until a domain opens: a plan only adds to it.
         topology = self._hosts.context.topology
         group = topology.group_of(asked), topology.state_for(asked)
-        self._hosts.context.journal.note(self._left.clear)
+        self._hosts.context.journal.note_private(self._left.clear)
         if group not in self._left:
             self._left[group] = self._cluster.statement().evaluate(asked.pod_class, self._budget)
             self._last.pop(group, None)

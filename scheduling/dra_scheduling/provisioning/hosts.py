@@ -104,7 +104,7 @@ class Hosts:
         if not owed:
             return False
         owing = {key: name for one in owed for key in one.shared_claims if (name := self._owing.pop(key, ""))}
-        self.context.journal.note(lambda: self._owe_again(host, owed, owing))
+        self.context.journal.note_private(lambda: self._owe_again(host, owed, owing))
         for asked in owed:
             host.remove_pod(asked, self.context)
         for asked in owed:
@@ -121,14 +121,14 @@ class Hosts:
         self._asked[asked.pod.metadata.uid] = asked
         keys = self._claims.setdefault(host.spec.name, [])
         former = len(keys)
-        self.context.journal.note(lambda: keys.__delitem__(slice(former, None)))
+        self.context.journal.note_private(lambda: keys.__delitem__(slice(former, None)))
         keys += asked.claim_keys(placement.need)
         if self._cluster.queues:
             self._cluster.limits.plan(asked.pod, planned_charges(self._cluster, host, asked, placement, self.context))
 
     def open(self, host: PlannedNode) -> None:
         """Add a host that nobody has asked before."""
-        self.context.journal.note(self.all.pop)
+        self.context.journal.note_private(self.all.pop)
         self.all.append(host)
 
     def claim_name(self, host: PlannedNode) -> str:

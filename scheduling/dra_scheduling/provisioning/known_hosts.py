@@ -61,7 +61,7 @@ class KnownHosts:
         terms = [one for one in (*asked.domains, *variant.preferred) if one.key == HOSTNAME_LABEL]
         key = topology.state(terms), *(one.identity for one in terms)
         place = self._closed.get(key, 0)
-        self._hosts.context.journal.note(partial(self._closed.__setitem__, key, place))
+        self._hosts.context.journal.note_private(partial(self._closed.__setitem__, key, place))
         while place < len(hosts) and any(topology.refusal_of(one, hosts[place].labels.hostname) for one in terms):
             place += 1
         self._closed[key] = place

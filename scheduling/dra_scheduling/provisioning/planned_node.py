@@ -154,7 +154,7 @@ class PlannedNode:
     def deny(self, content: tuple[bytes, ...], context: PlanContext) -> None:
         """Keep in mind that its devices cannot serve this any more."""
         if content not in self.denied:
-            context.journal.note(lambda: self.denied.discard(content))
+            context.journal.note_private(lambda: self.denied.discard(content))
             self.denied.add(content)
 
     def add_pod(
@@ -288,7 +288,7 @@ class PlannedNode:
             if amounts is not None:
                 self._amounts[uid] = amounts
 
-        context.journal.note(put_back)
+        context.journal.note_private(put_back)
 
     def _add_of_node(self, more: Mapping[str, Mapping[str, int]]) -> None:
         for name, amounts in more.items():

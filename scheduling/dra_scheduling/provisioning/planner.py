@@ -174,8 +174,11 @@ class Planner:
         self._least = _least_of(left)
         verdicts: Verdicts = {}
         effort = self._hosts.context.effort
-        before = effort.steps
+        before, start = effort.steps, len(self._cluster.journal)
         for _ in self._place_jobs(left, verdicts):
+            # Only `_without_new_nodes` takes back earlier jobs.
+            if not self._topology.spreads:
+                self._cluster.journal.drop_private(start)
             yield max(effort.steps - before, 1)
             before = effort.steps
         nominations += [one for one in verdicts.values() if isinstance(one, Nomination)]
@@ -309,7 +312,7 @@ class Planner:
             if host := self._existing.take(asked):
                 return Nomination(pod=asked.pod, node=host.spec.name)
         tried = self._tried.setdefault((topology.group_of(asked), topology.state_for(asked)), TriedHosts())
-        self._hosts.context.journal.note(tried.setter())
+        self._hosts.context.journal.note_private(tried.setter())
         for number, variant in enumerate(asked.variants):
             if not variant.avoids and not self._is_avoiding:
                 continue
@@ -344,7 +347,7 @@ class Planner:
                 continue
             host, placement = found
             self._hosts.open(host)
-            journal.note(self._opened.popitem)
+            journal.note_private(self._opened.popitem)
             self._opened[host.spec.name] = template
             nomination = self._take(asked, host, placement)
             host.is_plain = not host.types & ~host.spec.table.plain
@@ -361,7 +364,7 @@ class Planner:
             return Nomination(pod=asked.pod, node=host.spec.name)
         if host.spec.origin is not Origin.NEW:
             joined = self._joined.setdefault(host.spec.name, [])
-            context.journal.note(joined.pop)
+            context.journal.note_private(joined.pop)
             joined.append(asked.pod)
         return Nomination(pod=asked.pod, node_claim=self._hosts.claim_name(host))
 

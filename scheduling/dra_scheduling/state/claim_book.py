@@ -113,26 +113,27 @@ class ClaimBook:
 
     def apply(self, claim: ResourceClaim) -> ClusterEvent:
         """Take over a claim's state; return what pods it could help."""
-        state = self._state_of(claim.key)
-        before = self._claims.get(claim.key)
+        key = claim.key
+        state = self._state_of(key)
+        before = self._claims.get(key)
         freed: list[DeviceID] = []
         if before is not None:
             self._disown(before)
             if before.metadata.uid != claim.metadata.uid:
                 freed += self._release(claim_source(before))
-        self._claims[claim.key] = claim
+        self._claims[key] = claim
         if claim.reserving_group:
-            self.of_groups[claim.key] = claim
+            self.of_groups[key] = claim
         owner = special_owner(claim)
-        self._touch(claim.key)
+        self._touch(key)
         if owner:
-            self._special.setdefault(owner, set()).add(claim.key)
+            self._special.setdefault(owner, set()).add(key)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
-        change = ClusterEvent.NOTHING if self._state_of(claim.key) == state else ClusterEvent.CLAIMS
+        change = ClusterEvent.NOTHING if self._state_of(key) == state else ClusterEvent.CLAIMS
         is_replaced = before is not None and before.metadata.uid != claim.metadata.uid
         # A status that a statement tries out does not come from the API server.
         if (is_replaced or claim.status.allocation is not None) and not self._changes.journal.is_open:
-            change |= self.forget(claim.key)
+            change |= self.forget(key)
         return change | (ClusterEvent.DEVICES if freed else ClusterEvent.NOTHING)
 
     def remove(self, key: ObjectKey) -> ClusterEvent:

@@ -110,7 +110,7 @@ class AllocationTracker:
         by_type = self._templates.setdefault(candidate, {})
         held = by_type.setdefault(instance_type, {})
         before = held.pop(key, None)
-        self._journal.note(lambda: self._set_templates(candidate, instance_type, key, before))
+        self._journal.note_private(lambda: self._set_templates(candidate, instance_type, key, before))
         if uses is not None:
             held[key] = uses
         if not held:
@@ -124,7 +124,7 @@ class AllocationTracker:
         by_candidate = self._published.setdefault(key, {})
         by_type = by_candidate.setdefault(candidate, {})
         before = by_type.pop(instance_type, None)
-        self._journal.note(lambda: self._set_published(candidate, instance_type, key, before))
+        self._journal.note_private(lambda: self._set_published(candidate, instance_type, key, before))
         if uses is not None:
             by_type[instance_type] = uses
             self._of.setdefault(candidate, set()).add(key)

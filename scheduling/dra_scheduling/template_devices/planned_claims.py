@@ -3,6 +3,8 @@
 from collections.abc import Hashable, Iterable, Mapping
 from types import MappingProxyType
 
+import msgspec
+
 from dra_scheduling.allocation.allocation_outcomes import Answer
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.allocation.claim_requests import ParsedClaim
@@ -16,6 +18,7 @@ from dra_scheduling.template_devices.template_claim_validation import validated
 
 MAX_KEPT_ANSWERS = 16_384
 NO_NAMES: Mapping[ObjectKey, Called] = MappingProxyType({})
+_encoder = msgspec.json.Encoder(enc_hook=str)
 
 
 class Question:
@@ -45,7 +48,7 @@ class PodClaims:
     people call the claims, where that is not their own name.
     """
 
-    __slots__ = ("_classes", "_features", "_names", "_parsed", "_questions", "claims")
+    __slots__ = ("_allowed", "_classes", "_features", "_names", "claims")
 
     def __init__(
         self,
@@ -58,33 +61,26 @@ class PodClaims:
         self._classes = classes
         self._features = features
         self._names = names
-        self._parsed: dict[ObjectKey, ParsedClaim | Refusal] = {}
-        self._questions: dict[tuple[ObjectKey, ...], Question] = {}
+        self._allowed: dict[ObjectKey, frozenset[str]] = {}
 
     def restrict(self, claim: ResourceClaim, allowed: frozenset[str]) -> None:
-        """Allow only these alternatives of a claim. To be called before the first question."""
-        parsed = self._parse(claim)
-        self._parsed[claim.key] = parsed if isinstance(parsed, Refusal) else parsed.restricted_to(allowed)
+        """Allow only these alternatives of a claim."""
+        self._allowed[claim.key] = allowed
 
-    def question(self, searched: tuple[ResourceClaim, ...]) -> Question | Refusal:
+    def content(self, searched: Iterable[ResourceClaim]) -> Hashable:
+        """Return what pods with equal questions have in common, given the same classes and features."""
+        return tuple([(_encoder.encode((self._name(one), one.spec)), self._allowed.get(one.key)) for one in searched])
+
+    def question(self, searched: Iterable[ResourceClaim]) -> Question | Refusal:
         """Return what is to be searched for, or what is wrong with the first claim that cannot be served anywhere."""
-        keys = tuple(claim.key for claim in searched)
-        found = self._questions.get(keys)
-        if found is not None:
-            return found
         parsed = []
         for claim in searched:
-            one = self._parse(claim)
+            one = validated(self._name(claim), claim.spec, self._classes, self._features)
             if isinstance(one, Refusal):
                 return one
-            parsed.append(one)
-        question = self._questions[keys] = Question(parsed)
-        return question
+            allowed = self._allowed.get(claim.key)
+            parsed.append(one if allowed is None else one.restricted_to(allowed))
+        return Question(parsed)
 
-    def _parse(self, claim: ResourceClaim) -> ParsedClaim | Refusal:
-        found = self._parsed.get(claim.key)
-        if found is None:
-            name = self._names.get(claim.key, claim.metadata.name)
-            found = validated(name, claim.spec, self._classes, self._features)
-            self._parsed[claim.key] = found
-        return found
+    def _name(self, claim: ResourceClaim) -> Called:
+        return self._names.get(claim.key, claim.metadata.name)

@@ -22,7 +22,7 @@ Types with the same devices are searched once (`MachineClass` in the inventory),
 published devices together (`ReachDomains`), so that hundreds of types cost a handful of searches.
 """
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Hashable, Iterable, Mapping
 
 from msgspec.structs import replace
 
@@ -63,7 +63,7 @@ class StaleAllotmentError(Exception):
 
 
 class TemplateAllocator:
-    """The devices of one plan. The published slices and the ledger must not change while it is in use.
+    """The devices of one plan. Published slices, DeviceClasses and the ledger must not change while it is in use.
 
     The `journal` gets the inverse of every change.
     """
@@ -84,6 +84,8 @@ class TemplateAllocator:
         self._records: Records = {}
         self._recorded: dict[str, set[ObjectKey]] = {}
         self._reached: dict[str, Reached] = {}
+        self._questions: dict[Hashable, Question | Refusal] = {}
+        """Pods that ask for the same share a question, and so the answers that it has."""
 
     @property
     def records(self) -> Mapping[ObjectKey, ClaimRecord]:
@@ -102,7 +104,10 @@ class TemplateAllocator:
             return Denied(refusal=nothing_left())
         if not settled.searched:
             return self._without_search(candidate, settled, types)
-        question = pod.question(settled.searched)
+        content = pod.content(settled.searched)
+        question = self._questions.get(content)
+        if question is None:
+            question = self._questions[content] = pod.question(settled.searched)
         if isinstance(question, Refusal):
             return Denied(refusal=question)
         return self._search(candidate, settled, question, budget)
@@ -168,7 +173,7 @@ class TemplateAllocator:
     def _record(self, candidate: str, key: ObjectKey, record: ClaimRecord | None) -> None:
         """Let the claim have this from the candidate, or nothing."""
         before = self._records.get(key)
-        self._journal.note(lambda: self._record(candidate, key, before))
+        self._journal.note_private(lambda: self._record(candidate, key, before))
         if record is None:
             self._records.pop(key, None)
             self._recorded.get(candidate, set()).discard(key)

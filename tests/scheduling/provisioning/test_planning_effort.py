@@ -1,5 +1,6 @@
 """What plans cost, counted in questions to hosts and in search steps: it may fall, it must not rise."""
 
+import gc
 from collections.abc import Callable
 
 import pytest
@@ -8,7 +9,9 @@ from dra_builders.shorthand import Json
 from dra_cases.turns import Play
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan
+from dra_scheduling.provisioning.planner import plan_in_steps
 from dra_scheduling.state.assignments import OutOfBudget
+from dra_scheduling.template_devices.device_uses import ClaimServed
 
 KINDS: tuple[Json, ...] = ({}, {"a": 8}, {"a": 8, "b": 16}, {"a": 4})
 TYPES: Json = {
@@ -63,10 +66,10 @@ def effort(world: Json) -> ProvisioningResult:
 @pytest.mark.parametrize(
     ("world", "node_claims", "questions", "steps"),
     [
-        pytest.param({"types": TYPES, "pods": shapes(500)}, 47, 624, 1_309, id="500 pods"),
-        pytest.param({"types": TYPES, "pods": shapes(1_000)}, 94, 1_250, 2_624, id="1000 pods"),
+        pytest.param({"types": TYPES, "pods": shapes(500)}, 47, 624, 411, id="500 pods"),
+        pytest.param({"types": TYPES, "pods": shapes(1_000)}, 94, 1_250, 788, id="1000 pods"),
         pytest.param(
-            {"types": TYPES, "pods": shapes(1_000, ("z1", "z2", "z3"))}, 96, 1_742, 2_620, id="1000 pods in zones"
+            {"types": TYPES, "pods": shapes(1_000, ("z1", "z2", "z3"))}, 96, 1_742, 786, id="1000 pods in zones"
         ),
         pytest.param(
             {"types": TYPES, "pods": {"p": {"count": 1_000, "wants": [{"name": "r", "count": 9}]}}},
@@ -75,13 +78,13 @@ def effort(world: Json) -> ProvisioningResult:
             1,
             id="1000 pods that nothing can serve",
         ),
-        pytest.param({"types": TYPES, **sizes(500)}, 94, 686, 2_530, id="500 sizes"),
+        pytest.param({"types": TYPES, **sizes(500)}, 94, 686, 737, id="500 sizes"),
         pytest.param({"types": TYPES, **by_hand(500)}, 94, 686, 2_531, id="500 claims by hand"),
         pytest.param(
             {"types": {"one": {"devices": {"a": 1}}}, "pods": {"p": {"count": 500, "wants": [{"name": "r"}]}}},
             500,
             999,
-            1_499,
+            1_000,
             id="500 NodeClaims",
         ),
     ],
@@ -100,6 +103,18 @@ def test_twice_the_pods_are_twice_the_questions(world: Callable[[int], Json]) ->
 
     assert whole.questions <= 2.2 * half.questions
     assert whole.search_steps <= 2.2 * half.search_steps
+
+
+def test_a_plan_does_not_keep_the_devices_of_types_that_it_has_ruled_out() -> None:
+    play = Play()
+    types = {"small": {"devices": [{"driver": "a", "name": "only-in-small"}]}, "large": {"devices": {"a": 2}}}
+    play.add({"pools": {"default": {}}, "types": types, "pods": {"p": {"count": 2, "wants": ["r"]}}})
+
+    def is_kept() -> bool:
+        served = (one for one in gc.get_objects() if type(one) is ClaimServed)
+        return any(use.device.device == "only-in-small" for one in served for use in one.uses)
+
+    assert [is_kept() for _ in plan_in_steps(play.cluster, play.cluster.pending())] == [True, False]
 
 
 def test_a_pod_that_takes_too_long_holds_up_no_other() -> None:
