@@ -103,9 +103,9 @@ class ClaimQuery:
     def _node_devices_of(self, signatures: Sequence[PoolSignature]) -> NodeDevices:
         if len(signatures) == 1 and len(self.attributes) <= 1:
             return NodeDevices(signatures[0].content, (signatures[0].kept,))
-        values = [value for signature in signatures for column in signature.values for value in column]
         contents = [signature.content for signature in signatures]
-        return NodeDevices((*contents, _equalities(values)), tuple(signature.kept for signature in signatures))
+        equalities = _equalities(signatures) if self.attributes else ()
+        return NodeDevices((*contents, equalities), tuple([signature.kept for signature in signatures]))
 
     def known(self, node_devices: NodeDevices) -> Answer | None:
         """Return what a node gave that looks the same, its devices numbered as the sight says."""
@@ -118,7 +118,8 @@ class ClaimQuery:
         self._answers[node_devices.content] = answer
 
 
-def _equalities(values: Iterable[AttributeKey]) -> tuple[int, ...]:
+def _equalities(signatures: Iterable[PoolSignature]) -> tuple[int, ...]:
     """Return the values as numbers, equal ones alike: pools look the same with other values that agree as these do."""
+    values = [value for signature in signatures for column in signature.values for value in column]
     numbers: dict[AttributeKey, int] = {}
     return tuple(numbers.setdefault(value, len(numbers)) for value in values)

@@ -124,7 +124,7 @@ def _blocks(asks: Sequence[FlatRequest]) -> list[list[int]]:
     rules_of: list[set[int]] = []
     for index, ask in enumerate(asks):
         joined, rules = [index], set(ask.rules)
-        for position in reversed(range(len(blocks))):
+        for position in reversed(range(len(blocks))) if rules else ():
             if rules_of[position] & rules:
                 joined = blocks.pop(position) + joined
                 rules |= rules_of.pop(position)

@@ -286,11 +286,12 @@ class _Choice:
 
     def _clash(self, choice: tuple[int, ...], conflict: AttributeConflict) -> Clash:
         """Return as large a clash as the proof allows: the last requests are let off first."""
-        clash = {place: frozenset((choice[place],)) for place in conflict.members}
-        if conflict.need is not None:
-            clash = self._widened(choice, conflict, conflict.need)
-        self._tried.rule_out(clash)
         asks = self._query.asks
+        if conflict.need is not None and any(len(asks[place]) > 1 for place in conflict.members):
+            clash = self._widened(choice, conflict, conflict.need)
+        else:
+            clash = {place: frozenset((choice[place],)) for place in conflict.members}
+        self._tried.rule_out(clash)
         return {place: members for place, members in clash.items() if len(members) < len(asks[place])}
 
     def _widened(self, choice: tuple[int, ...], conflict: AttributeConflict, need: Need) -> Clash:

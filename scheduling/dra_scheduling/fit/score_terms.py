@@ -58,7 +58,7 @@ def alternatives_worth(node: FeasibleNode) -> int:
 
 def later_alternatives(node: FeasibleNode) -> int:
     """Return minus what the alternatives of `firstAvailable` are worth that the pod would get."""
-    return -alternatives_worth(node)
+    return -node.chosen.score if node.chosen is not None else 0
 
 
 def devices_left_free(node: FeasibleNode) -> int:
