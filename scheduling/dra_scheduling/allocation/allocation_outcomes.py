@@ -1,11 +1,14 @@
 """How asking a node for devices can end."""
 
+from typing import final
+
 import msgspec
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.claims import AllocationResult
 
 
+@final
 class Chosen(msgspec.Struct, frozen=True, kw_only=True):
     """Devices can be had: the alternative and the devices (as bits) of every request, claim after claim.
 

@@ -82,11 +82,11 @@ class Evaluator:
         if type(need) is Refused:
             return need
         chosen = total = None
-        if pod_class.device_checks:
+        if pod_class.device_fits:
             host = self._host.visit(state, need)
             # `first_resource_refusal`, inlined: this runs for every node.
-            for rule, prepared in pod_class.device_checks:
-                if found := rule.fit(prepared, host):
+            for fit, prepared in pod_class.device_fits:
+                if found := fit(prepared, host):
                     return Unknown(found[0], host.is_postponed) if host.is_undecided else Refused(found[0])
             chosen, total = host.chosen, host.total
         if total is not None or pod_class.has_preferences or state.is_guarded:

@@ -59,7 +59,7 @@ class ResourceHost(ABC):
     """The resources that all of its machines offer themselves, at least those that are extended ones of the pod."""
     need: ExtendedNeed
     """What the pod needs here. It starts as the pod's requests; ExtendedResources turns some of them into a claim."""
-    is_undecided = False
+    is_undecided: bool
     """Whether the search for devices ran out of budget, so that its refusal proves nothing."""
 
     @property

@@ -114,7 +114,7 @@ class NodeHost(ResourceHost):
             return None
         cached = self._answers.get(query) or self._refreshed(query)
         answer = cached.known(self.state.place.name) or self._search(query, cached)
-        if not isinstance(answer, Chosen):
+        if type(answer) is not Chosen:
             return answer.refusal
         self.chosen = answer
         return None

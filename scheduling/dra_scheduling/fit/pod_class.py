@@ -71,7 +71,7 @@ class PodClass:
         "_rulebook",
         "checks",
         "claims",
-        "device_checks",
+        "device_fits",
         "domain_scores",
         "extended",
         "features",
@@ -117,7 +117,8 @@ class PodClass:
         """The checks that can refuse a ready node without taints."""
         self.room_checks = tuple(takewhile(lambda check: check.rule.reads_only_room, self.resource_checks))
         """The leading resource checks, whose result is the same for all nodes of one `NodeSignature`."""
-        self.device_checks = self.resource_checks[len(self.room_checks) :]
+        self.device_fits = [(rule.fit, prepared) for rule, prepared in self.resource_checks[len(self.room_checks) :]]
+        """The other resource checks. They run for every node, and a plain tuple unpacks faster than a named one."""
         scores = {rule: score for rule in rulebook.rules if (score := rule.score(self, rulebook.view)) is not None}
         self.has_preferences = any(rule.minds_plain_hosts for rule in scores)
         """Whether a rule may give different scores to ready nodes without taints."""

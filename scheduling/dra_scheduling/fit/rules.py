@@ -189,8 +189,8 @@ def resource_refusals(
 
 def first_resource_refusal(checks: Iterable[ResourceCheck], host: ResourceHost) -> Refusal | None:
     """Return the first refusal of the resource rules; without one, the host is narrowed to what takes the pod."""
-    for rule, prepared in checks:
-        if found := rule.fit(prepared, host):
+    for check in checks:
+        if found := check.rule.fit(check.prepared, host):
             return found[0]
     return None
 

@@ -21,7 +21,7 @@ MOST = 100
 NOTHING = frozenset[str]()
 
 
-class FeasibleNode(msgspec.Struct, frozen=True):
+class FeasibleNode(msgspec.Struct, frozen=True, gc=False):
     """A node that takes the pod: what the pod needs of the node itself, and which devices it would get.
 
     `extended` are its extended resources, served by the node's device plugins or by DRA.
@@ -64,7 +64,7 @@ def later_alternatives(node: FeasibleNode) -> int:
 def devices_left_free(node: FeasibleNode) -> int:
     """Return how many devices that match the pod's requests stay free, of DRA and of device plugins."""
     left = node.chosen.free_left if node.chosen is not None else 0
-    if node.extended.isdisjoint(node.state.offered):
+    if not node.extended or node.extended.isdisjoint(node.state.offered):
         return left
     return left + sum(node.state.free[name] - node.need.get(name) for name in node.extended & node.state.offered)
 

@@ -57,6 +57,7 @@ class InstanceTypesHost(ResourceHost):
         self._table = node.spec.table
         self.pod, self.classes = asked.pod, context.classes
         self.types, self.requirements = node.types, node.requirements
+        self.is_undecided = False
 
     @property
     def place(self) -> Host:
