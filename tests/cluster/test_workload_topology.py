@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 import pytest
 
 from dra_builders import manifests
-from dra_builders.manifests import HOSTNAME
+from dra_builders.manifests import HOSTNAME, workload
 from dra_builders.storage_manifests import ZONE, volume_claim
 from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
@@ -31,22 +31,6 @@ def add_nodes(world: World, scheduler: RunningOperator) -> AddNodes:
         scheduler.wait_seen(*map(world.create, nodes))
 
     return add
-
-
-def workload(kind: str, app: str, count: int, **pod_spec: object) -> Json:
-    template: Json = {"metadata": {"labels": {"app": app}}, "spec": manifests.pod(app)["spec"] | pod_spec}
-    spec: Json = {"template": template}
-    if kind == "Job":
-        template["spec"]["restartPolicy"] = "Never"
-        spec |= {"parallelism": count, "completions": count}
-    else:
-        spec |= {"replicas": count, "selector": {"matchLabels": {"app": app}}}
-    return {
-        "apiVersion": "batch/v1" if kind == "Job" else "apps/v1",
-        "kind": kind,
-        "metadata": {"name": app},
-        "spec": spec,
-    }
 
 
 def term(app: str, key: str, **rest: object) -> Json:

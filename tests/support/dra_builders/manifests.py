@@ -131,6 +131,23 @@ def pod(
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {**wanted, **spec}}
 
 
+def workload(kind: str, app: str, count: int, **pod_spec: object) -> Json:
+    """A Job, Deployment, ReplicaSet or StatefulSet of so many pods."""
+    template: Json = {"metadata": {"labels": {"app": app}}, "spec": pod(app)["spec"] | pod_spec}
+    spec: Json = {"template": template}
+    if kind == "Job":
+        template["spec"]["restartPolicy"] = "Never"
+        spec |= {"parallelism": count, "completions": count}
+    else:
+        spec |= {"replicas": count, "selector": {"matchLabels": {"app": app}}}
+    return {
+        "apiVersion": "batch/v1" if kind == "Job" else "apps/v1",
+        "kind": kind,
+        "metadata": {"name": app},
+        "spec": spec,
+    }
+
+
 def allocation(node_name: str, *results: Json) -> Json:
     """An allocation that only one node can use."""
     field = {"key": "metadata.name", "operator": "In", "values": [node_name]}
