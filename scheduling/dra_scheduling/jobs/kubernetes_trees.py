@@ -107,8 +107,6 @@ class KubernetesTrees:
     def _faults(self, root: JobKey, key: JobKey, level: int) -> Iterator[Refusal]:
         if level > MOST_LEVELS:
             yield invalid_group(root, f"its groups form a cycle or more than {MOST_LEVELS} levels")
-        elif _workload(self._groups[key]) != _workload(self._groups[root]):
-            yield invalid_group(root, f"{key} belongs to another Workload")
         elif fault := self._alone[key].fault:
             yield fault
         else:

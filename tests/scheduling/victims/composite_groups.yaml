@@ -37,12 +37,12 @@
   victims: [l]
 - {name: a missing parent, nodes: &room {a: {gpus: 2}}, native: *two, pods: *pair, says: CompositePodGroup default/top does not exist}
 - {name: parents in a cycle, nodes: *room, composites: {top: *below, x: *child}, native: *two, pods: *pair, says: form a cycle}
-- name: a tree of two Workloads
+- name: a tree of two Workloads is scheduled, as by kube-scheduler
   nodes: *room
   composites: {top: {workloadRef: {workloadName: w}}}
   native: *two
   pods: *pair
-  says: belongs to another Workload
+  placed: [h, i]
 - name: a member of a plain PodGroup goes before a younger one of a tree
   nodes: {a: {gpus: 2}}
   composites: {top: {}}
