@@ -20,8 +20,13 @@ class ObservedVolume(msgspec.Struct, frozen=True):
 
     @property
     def is_bound(self) -> bool:
-        """Whether the binding is complete. The phase is written last, and kubelet fails to mount until then."""
-        return self.claim.is_bound and self.claim.status.phase == BOUND and self.volume is not None
+        """Whether the binding is complete.
+
+        The phase is written last, and kubelet fails to mount until then. As for a pod without a BindRequest, it is not
+        awaited for a claim that was bound before the decision.
+        """
+        has_phase = self.claim.status.phase == BOUND or self.planned.binding is None
+        return self.claim.is_bound and has_phase and self.volume is not None
 
     @property
     def is_reserved(self) -> bool:

@@ -167,3 +167,6 @@
   before: [bind cache, provision, bind data, {data: {status: {phase: Pending}}}]
   fails: timed out after 600 s waiting for PVC "data"
   writes: []
+- name: the phase of a claim that was bound before the decision is not awaited
+  before: [bind cache, provision, bind data, *pruned, {data: {status: {phase: Pending}}}]
+  writes: []
