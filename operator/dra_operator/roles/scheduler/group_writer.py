@@ -45,6 +45,8 @@ PASSING_SECONDS = 5.0
 """A state that every gang passes through is written only if it lasts this long."""
 REWRITE_SECONDS = 10.0
 """New figures under the same reason wait this long."""
+WRITERS = 4
+"""Several, because the API server can time out on one group with thousands of subgroups."""
 EVICTORS = 4
 Group = PodGroup | KubernetesGroup
 
@@ -75,7 +77,7 @@ class GroupWriter:
         """Return what is to run until it is cancelled."""
         return [
             self._unread.run(),
-            self._outdated.work(self._write),
+            *(self._outdated.work(self._write) for _ in range(WRITERS)),
             self._unrequested.work(self._request_release),
             *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
         ]
@@ -147,7 +149,7 @@ class GroupWriter:
             patch = {"metadata": version, "status": {"conditions": list(map(write_value, conditions))}}
             await self._api.request("PATCH", path, patch, content_type=MERGE_PATCH)
         self._announce(group, conditions)
-        await asyncio.sleep(WRITE_PAUSE)
+        await asyncio.sleep(WRITERS * WRITE_PAUSE)
 
     def _announce(self, group: Group, conditions: Iterable[Condition]) -> None:
         """Record an Event for each new reason. A group that starts without having waited gets none."""
