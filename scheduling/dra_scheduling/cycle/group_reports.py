@@ -25,11 +25,11 @@ from dra_scheduling.model.podgroups import (
     PodGroupStatus,
     ReasonDetails,
 )
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.queues.queue_status import quantities
 from dra_scheduling.state.assignments import Nominated
 
-SCHEDULED, UNSCHEDULABLE, DISRUPTION_TARGET = "Scheduled", "Unschedulable", "DisruptionTarget"
+SCHEDULED, UNSCHEDULABLE = "Scheduled", "Unschedulable"
 NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
 PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
 """Every gang goes through these on its way."""

@@ -34,7 +34,7 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesWorkload,
 )
 from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
-from dra_scheduling.model.pods import Pod, Rank
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
 from dra_scheduling.model.workloads import MetadataObject, OwnerObject
 from dra_scheduling.state.commitments import Commitments
 
@@ -46,7 +46,10 @@ def has_completed(pod: Pod) -> bool:
 
     One that exits with 0 when it is deleted has the phase Succeeded, too. So has a server whose node shuts down.
     """
-    return pod.status.phase == "Succeeded" and not pod.metadata.is_deleting and pod.spec.restart_policy != "Always"
+    if pod.status.phase != "Succeeded" or pod.metadata.is_deleting:
+        return False
+    was_stopped = any(one.type == DISRUPTION_TARGET and one.status == "True" for one in pod.status.conditions)
+    return not (was_stopped and pod.spec.restart_policy == "Always")
 
 
 class JobIndex:

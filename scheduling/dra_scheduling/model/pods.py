@@ -14,6 +14,7 @@ NODE_POOL_LABEL = "karpenter.sh/nodepool"
 INITIALIZED_LABEL = "karpenter.sh/initialized"
 REGISTERED_LABEL = "karpenter.sh/registered"
 DEFAULT_GRACE_SECONDS = 30
+DISRUPTION_TARGET = "DisruptionTarget"
 
 
 class ContainerResourceClaim(Value, frozen=True):

@@ -11,7 +11,9 @@ X2 never: {group: {min: 3, spec: {stalenessGracePeriod: -1s}}, pods: *abc, then:
 X2 a member has completed: {group: {min: 3}, pods: *abc, then: {10: {a: Succeeded, b: Failed}}, evicted: {}}
 a completed member is deleted: {group: {min: 3}, pods: *abc, then: {10: {a: Succeeded}, 20: {a: gone}}, evicted: {}}
 a member that was stopped has not completed: {group: {min: 3}, pods: *abc, then: {10: {a: stopped}}, evicted: {70: b c}}
-nor has a server whose node shut down: {group: {min: 3}, pods: *abc, spec: {restartPolicy: Always}, then: {10: {a: Succeeded}}, evicted: {70: b c}}
+nor has a server whose node shut down: {group: {min: 3}, pods: *abc, spec: {restartPolicy: Always}, then: {10: {a: shutdown}}, evicted: {70: b c}}
+a Job counts such a pod as done: {group: {min: 3}, pods: *abc, spec: {restartPolicy: Never}, then: {10: {a: shutdown}}, evicted: {}}
+the restart policy alone evicts nobody: {group: {min: 3}, pods: *abc, spec: {restartPolicy: Always}, then: {10: {a: Succeeded}}, evicted: {}}
 a slow rolling update: {group: {min: 3}, pods: *abc, then: {10: {a: terminating}, 100: {a: gone}, 110: {a: Running}}, evicted: {}}
 the period starts when the member is gone: {group: {min: 3}, pods: *abc, then: {10: {a: terminating}, 100: {a: gone}}, evicted: {160: b c}}
 or should have gone: {group: {min: 3}, pods: *abc, then: {10: {a: terminating}}, evicted: {180: b c}}

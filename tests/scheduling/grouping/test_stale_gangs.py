@@ -24,6 +24,8 @@ def event(case: Json, name: str, what: str) -> ObjectChanged | ObjectRemoved:
     phase = {"gone": "Running", "terminating": "Running", "stopped": "Succeeded"}.get(what, what)
     said = {"group": f"g/{case['pods'][name]}", "runs": "n", "deleting": what == "stopped", "status": {"phase": phase}}
     said["spec"] = {"schedulerName": case.get("scheduler", "dra-scheduler"), **case.get("spec", {})}
+    if what == "shutdown":
+        said["status"] = {"phase": "Succeeded", "conditions": [{"type": "DisruptionTarget", "status": "True"}]}
     if what == "terminating":
         said["metadata"] = {"deletionTimestamp": "1970-01-01T00:02:00Z"}
     (pod,) = (one for one in objects({"pods": {name: said}}) if isinstance(one, Pod))

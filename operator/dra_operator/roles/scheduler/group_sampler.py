@@ -9,10 +9,11 @@ from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
-from dra_scheduling.cycle.group_reports import DISRUPTION_TARGET, GroupReport, child_reports, group_report
+from dra_scheduling.cycle.group_reports import GroupReport, child_reports, group_report
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, DisruptionMode, JobKey
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import DISRUPTION_TARGET
 from dra_scheduling.state.assignments import Assignment
 
 SAMPLE_SECONDS = 1.0
