@@ -95,9 +95,12 @@ def test_watches_that_are_accepted_and_mute_on_every_kind(replicas: Operators, n
     operator = replicas.add("deaf", roles="scheduler,binder", account="dra-scheduler", watch_silence_seconds="5")
     operator.run()
     place.gpu_node("n1", 2)
+    pods = network.disturb(Match(method="GET", path=r"/pods\?.*watch=true"), accept_and_mute(), times=0)
     network.disturb(Match(method="GET", path="watch=true"), accept_and_mute(), times=0)
     network.end_watches()
 
+    # A pod that is created earlier is in the new list, and then nothing is missed.
+    pods.wait()
     time.sleep(2)
 
     # Everything there is to know has to come by lists now, the echoes of own writes included.
