@@ -135,6 +135,3 @@ decided-otherwise:
   - reason: A gang whose running members are in several domains gets no SchedulerError. Each of these domains is tried.
     tests:
       - TestCPGTopologyAwareScheduling/*conflicting_domains*
-  - reason: It passes only sometimes. A small subgroup may take the room that was freed for its sibling, and is never nominated then.
-    tests:
-      - TestCompositePodGroupPreemption/CPG_with_PreemptLowerPriority_Policy

@@ -141,9 +141,10 @@ class JobTurns:
             if waiting := promises.while_under_way(pods, now):
                 return waiting, 0
             held = promises.valid(promises.held_by(pods), now)
-        found, steps = allocate_job(self.cluster, pods, budget, self._hints)
+        tried = promises.in_promised_subgroups(pods) if held else pods
+        found, steps = allocate_job(self.cluster, tried, budget, self._hints)
         if held:
-            found = promises.after_turn(held, found)
+            found = promises.after_turn(held, pods, found)
         if not found or isinstance(found[0], Assignment):
             return found, steps
         found = self._releases.after_turn(found, now)

@@ -83,12 +83,19 @@ class PromisedJobs:
             return []
         return held
 
-    def after_turn(self, held: Sequence[Promise], found: Sequence[Outcome]) -> Sequence[Outcome]:
+    def in_promised_subgroups(self, pods: Sequence[Pod]) -> list[Pod]:
+        """Return the pods that may use the promised room. A smaller sibling would fit first, and waste victims."""
+        jobs = self._cluster.jobs
+        job = jobs.job_of(pods[0])
+        leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
+        return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
+
+    def after_turn(self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome]) -> Sequence[Outcome]:
         """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
         if any(isinstance(one, Assignment) for one in found):
             self.withdraw(held)
         elif any(map(self._placements.awaits_victims, held)):
-            return self._waiting([one.pod for one in found])
+            return self._waiting(pods)
         else:
             self._give_up(held)
         return found

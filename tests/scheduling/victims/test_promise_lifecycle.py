@@ -311,3 +311,41 @@ def test_a_promise_stays_until_the_whole_victim_is_evicted_although_the_pod_fits
     add(world, pods={"l": {**member, "deleting": True}})
     world.run(1)
     assert world.placed == {"h": "a"}
+
+
+def with_a_late_small_subgroup(pod: str) -> VictimWorld:
+    """Return a tree that needs one subgroup. The large one has promises, and one of its two victims is gone."""
+    child, member = {"parentCompositePodGroupName": "top"}, {**HIGH, "in": "large"}
+    world = decided(
+        {
+            "nodes": {"a": {"gpus": 2}},
+            "composites": {"top": {"priority": 9}},
+            "native": {"large": {**child, "schedulingPolicy": {"gang": {"minCount": 2}}}, "small": child},
+            "pods": {"k": LOW, "l": LOW, "h": member, "i": member},
+        }
+    )
+    add(world, pods={pod: {**HIGH, "in": "small"}})
+    world.remove(Pod, "k")
+    world.remove(ResourceClaim, "k-gpu")
+    world.run(2)
+    return world
+
+
+@pytest.mark.parametrize("pod", ["first", "last"])
+def test_a_small_subgroup_does_not_take_the_room_promised_to_its_sibling(pod: str) -> None:
+    world = with_a_late_small_subgroup(pod)
+    assert not world.placed
+    world.finish_evictions()
+    world.run(2)
+    assert sorted(world.placed) == ["h", "i"]
+    assert "surplus does not fit" in world.says[pod]
+    world.assert_settled()
+
+
+@pytest.mark.parametrize("pod", ["first", "last"])
+def test_a_small_subgroup_starts_when_its_sibling_has_lost_the_promised_room(pod: str) -> None:
+    world = with_a_late_small_subgroup(pod)
+    world.finish_evictions()
+    add(world, pods={"intruder": {**LOW, "priority": 99}})
+    assert list(world.placed) == [pod]
+    world.assert_settled()
