@@ -1,6 +1,7 @@
 # One environment in .venv, installed from requirements.lock whenever that or pyproject.toml changes.
 PYTHON ?= python3
 VENV ?= .venv
+DIST ?= dist
 BIN := $(VENV)/bin
 PY := $(BIN)/python
 SYNCED := $(VENV)/.synced
@@ -9,14 +10,14 @@ TOOLS := PYTHONPATH=$(CURDIR)/tests/support
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit e2e node lint fmt bench brute-force oracle upstream-tests answers run control-plane clean
+.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs bench brute-force histories oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 sync: $(SYNCED) ## install .venv from the lock file
 
-$(SYNCED): requirements.lock pyproject.toml
+$(SYNCED): requirements.lock pyproject.toml scheduling/dra_scheduling/__init__.py
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11) and "Python 3.11 or newer is needed; name one by PYTHON=...")'
 	@echo "environment: installing $(VENV) from requirements.lock (a minute or two the first time)"
 	@$(PY) -c "" 2>/dev/null || $(PYTHON) -m venv --clear $(VENV)
@@ -47,6 +48,12 @@ test: control-plane ## run all tests
 test-unit: sync ## run the tests that need no API server, on all cores (5 minutes)
 	@$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS)
 
+test-workloads: control-plane ## run workloads under the real JobSet, LeaderWorkerSet, KubeRay and MPI controllers (Linux; ONLY="steady and lws")
+	@$(TOOLS) $(PY) -m dra_workloads $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
+
+test-machines: control-plane ## get new nodes from the real Karpenter and Cluster API (Linux; ONLY="karpenter and gang")
+	@$(TOOLS) $(PY) -m dra_machines $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
+
 # Two clusters at a time: the ten minutes of churn run beside the rest.
 e2e: node ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (root on Linux)
 	@$(BIN)/pytest tests/e2e -v -n 2 --dist worksteal --timeout 1800 $(PYTEST_ARGS)
@@ -64,13 +71,20 @@ fmt: sync ## rewrite what ruff can mend
 	$(BIN)/ruff format
 	$(BIN)/ruff check --fix
 
-bench: control-plane ## measure speed and memory beside kube-scheduler (ONLY=decisions,pod-rules,binds,binds-plain,binds-spread,binds-anti-affinity,start-up,operator-memory,allocator,candidates,planning,disruption,gate,queues,gangs,victims)
+docs: sync ## build the manual into build/site; a broken link is an error
+	$(BIN)/mkdocs build --strict --site-dir build/site
+
+bench: control-plane ## measure speed beside kube-scheduler into the benchmarks page (15 minutes; ONLY=binds,decisions or ONLY=all)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(BENCH)
 
-brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario at full size
+brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario and 20,000 histories
 	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \
 		tests/scheduling/victims tests/scheduling/gangs tests/scheduling/queues tests/scenarios/test_scenarios.py \
 		-k "brute_force or rational_solver or S27" $(PYTEST_ARGS)
+	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),20000)
+
+histories: sync ## play HISTORIES=1000 random histories and check them (SEED=7 tells one; AGAINST=commit plays that scheduler)
+	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),1000) $(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
 
 oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)
 	@$(TOOLS) $(PY) -m dra_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)
@@ -81,6 +95,15 @@ upstream-tests: control-plane ## run Kubernetes' own integration tests against t
 
 answers: sync ## compare what dra simulate and check answer with another commit (AGAINST=HEAD; FOLDERS of more manifests)
 	@$(TOOLS) $(PY) -m dra_oracle.answers $(or $(AGAINST),HEAD) $(FOLDERS) --worlds $(or $(WORLDS),500)
+
+manifests: sync ## write anew what is generated from the version, settings, metrics, alerts, CRDs and the chart
+	@$(TOOLS) $(PY) -m dra_operating.pages
+	@$(TOOLS) $(PY) -m dra_manifests
+
+release: sync ## build wheel, source archive, chart and install.yaml into dist/ (IMAGE=registry.example.com/dra-scheduler)
+	$(PY) -m hatchling build --clean --directory $(DIST)
+	helm=$$($(TOOLS) $(PY) -m dra_tools helm) && "$$helm" package manifests/chart --destination $(DIST)
+	$(BIN)/dra install $(if $(IMAGE),--image $(IMAGE)) >$(DIST)/install.yaml
 
 run: sync ## run the operator against the current kubeconfig
 	$(BIN)/kopf run -m dra_operator --all-namespaces --standalone

@@ -161,6 +161,20 @@ spec:
                         type: integer
                         format: int32
                         minimum: 0
+                      machineDeployment:
+                        description: For the role cluster-api, the MachineDeployment at zero replicas that Machines are
+                          cloned from.
+                        type: string
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                launchTimeout:
+                  description: How long a launch may take, such as 45m. Without it, DRA_LAUNCH_TIMEOUT_SECONDS holds.
+                  type: string
+                  maxLength: 32
+                  pattern: ^([0-9]{1,6}(s|m|h))+$
+                  x-kubernetes-validations:
+                    - message: launchTimeout must be from 1s to 24h
+                      rule: duration(self) >= duration('1s') && duration(self) <= duration('24h')
                 capacity:
                   description: What the node has; without pods, it takes 110.
                   type: object
@@ -241,7 +255,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 63
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                           name:
                             description: The name; {index} counts from 0.
                             type: string
@@ -390,7 +404,8 @@ spec:
                                   maxLength: 63
                                   pattern: ^([a-z0-9]|\{index\})([-a-z0-9]|\{index\})*$
                                 compatibilityGroups:
-                                  description: The groups of devices that it goes with in that set.
+                                  description: Only devices with one of these in common draw from the set at the same
+                                    time.
                                   type: array
                                   maxItems: 2
                                   x-kubernetes-list-type: set
@@ -410,13 +425,6 @@ spec:
                                         x-kubernetes-int-or-string: true
                                         minimum: 0
                                         pattern: ^\+?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
-                                compatibilityGroups:
-                                  description: Only devices with one of these in common draw from the set at the same
-                                    time.
-                                  type: array
-                                  maxItems: 32
-                                  x-kubernetes-list-type: set
-                                  items: {type: string, minLength: 1, maxLength: 63}
                           allowMultipleAllocations:
                             description: Whether several requests may share one device.
                             type: boolean
@@ -535,7 +543,7 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 63
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                           name:
                             description: The name; {index} counts from 0.
                             type: string
@@ -575,7 +583,7 @@ spec:
                             description: The attribute with its domain.
                             type: string
                             maxLength: 96
-                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/[A-Za-z_][A-Za-z0-9_]{0,31}$
+                            pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*/[A-Za-z_][A-Za-z0-9_]{0,31}$
                           devices:
                             type: array
                             minItems: 1
@@ -592,7 +600,7 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 63
-                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                 name:
                                   description: A device, or with {index} the devices of these indexes.
                                   type: string
@@ -691,6 +699,29 @@ spec:
                         type: string
                       capacityType:
                         type: string
+                launchFailures:
+                  description: How often in a row the launch of a machine of the type failed or timed out. Offerings that
+                    are tried one after the other count once.
+                  type: integer
+                  minimum: 0
+                launchRetryAfter:
+                  description: Until when nothing is launched under launchFailedOfferings.
+                  type: string
+                  format: date-time
+                launchFailedOfferings:
+                  description: The offerings whose launch failed.
+                  type: array
+                  items:
+                    type: object
+                    required: [zone, capacityType]
+                    properties:
+                      zone:
+                        type: string
+                      capacityType:
+                        type: string
+                launchFailureMessage:
+                  description: Why the last launch failed, in the provider's words.
+                  type: string
                 conditions:
                   type: array
                   x-kubernetes-list-type: map

@@ -148,7 +148,7 @@ spec:
                                     driver:
                                       type: string
                                       maxLength: 63
-                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                     pool:
                                       type: string
                                       maxLength: 253
@@ -240,7 +240,7 @@ spec:
                                         driver:
                                           type: string
                                           maxLength: 63
-                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                         parameters:
                                           type: object
                                           x-kubernetes-preserve-unknown-fields: true
@@ -333,7 +333,7 @@ spec:
                                   driver:
                                     type: string
                                     maxLength: 63
-                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                   pool:
                                     type: string
                                     maxLength: 253
@@ -425,7 +425,7 @@ spec:
                                       driver:
                                         type: string
                                         maxLength: 63
-                                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                        pattern: ^[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?(\.[A-Za-z0-9]([-A-Za-z0-9]*[A-Za-z0-9])?)*$
                                       parameters:
                                         type: object
                                         x-kubernetes-preserve-unknown-fields: true

@@ -1,4 +1,4 @@
-# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/coming-from-kai.md.
+# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/use/migrating.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -86,6 +86,8 @@ spec:
                   items:
                     type: object
                     required: [name]
+                    # Otherwise managedFields lists every field of every subgroup, which each write of the status compares.
+                    x-kubernetes-map-type: atomic
                     x-kubernetes-validations:
                       - *one-minimum
                       - rule: '!has(self.parent) || self.parent != self.name'

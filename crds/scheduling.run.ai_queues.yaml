@@ -1,4 +1,4 @@
-# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/coming-from-kai.md.
+# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/use/migrating.md.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

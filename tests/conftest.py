@@ -20,8 +20,8 @@ pytest_plugins = (
     "dra_operating.fixtures",
     "dra_node.fixtures",
 )
-# They need root and a node, and run only where their folder is named, as `make e2e` does.
-collect_ignore = ["e2e"]
+# They need programs of their own, and run only where their folder is named, as their targets of `make` do.
+collect_ignore = ["e2e", "workloads", "machines"]
 
 # On a slow machine everything is slow.
 UNTIMED = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])

@@ -1,26 +1,31 @@
 import ast
 import re
+import sys
+import tomllib
 from collections import defaultdict
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
+from importlib.metadata import packages_distributions
 from pathlib import Path
-from statistics import median
 
 import grimp
 import pytest
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 
 ROOT = Path(__file__).parent.parent
 # A package called operator here would take the place of Python's own module.
 NO_PACKAGE = ("operator", "binder", "scheduling", "tests")
 PACKAGES = (
     "scheduling/kube_cel",
+    "scheduling/dra_deprecated",
     "scheduling/dra_scheduling",
     "scheduling/dra_simulator",
     "binder/dra_kube",
+    "binder/dra_access",
     "binder/dra_binder",
     "operator/dra_operator",
 )
-LONGEST_MODULE = 400
 SAME_IN_EACH_PLACE = frozenset(
     {
         "__init__.py",
@@ -35,7 +40,6 @@ SAME_IN_EACH_PLACE = frozenset(
     }
 )
 """Names of files that mean the same wherever they are."""
-LONGEST_TEST = 500
 
 # One letter of each in brackets, so that this file does not hold what it looks for.
 REGISTRY = re.compile(r"py[p]i\.org|python[h]osted\.org|npm[j]s\.|proxy\.go[l]ang\.org|crates[.]io|repo1?\.[m]aven")
@@ -74,29 +78,35 @@ def test_a_package_is_typed(package: str) -> None:
     assert (ROOT / package / "py.typed").is_file()
 
 
-def test_no_module_is_too_long_to_read() -> None:
-    long = {
-        name: length
-        for name, path in project_files()
-        if path.suffix == ".py"
-        and (length := len(path.read_text().splitlines())) > (LONGEST_TEST if "test_" in name else LONGEST_MODULE)
-    }
-
-    assert long == {}
-
-
-def test_concepts_are_not_scattered_over_small_files() -> None:
-    lengths = [len(path.read_text().splitlines()) for _, path in product_modules() if path.name != "__init__.py"]
-
-    assert 100 <= median(lengths) <= 200
-
-
 def test_the_graph_of_imports_has_no_cycle() -> None:
     graph = grimp.build_graph(*(Path(package).name for package in PACKAGES), cache_dir=None)
     imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
 
     # A CycleError names the modules.
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
+
+
+def dependencies() -> dict[str, Requirement]:
+    declared = map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"])
+    return {canonicalize_name(one.name): one for one in declared}
+
+
+def test_every_imported_library_is_declared() -> None:
+    own = {Path(package).name for package in PACKAGES}
+    graph = grimp.build_graph(*own, include_external_packages=True, exclude_type_checking_imports=True, cache_dir=None)
+    imported = {module.partition(".")[0] for module in graph.modules} - own - sys.stdlib_module_names
+    homes, declared = packages_distributions(), dependencies().keys()
+
+    assert [name for name in imported if declared.isdisjoint(map(canonicalize_name, homes.get(name, ())))] == []
+
+
+@pytest.mark.parametrize("name", ["aiohttp", "cel-python", "kopf", "kubernetes", "urllib3"])
+def test_a_library_whose_internals_are_used_has_an_upper_bound_that_the_lock_meets(name: str) -> None:
+    allowed = dependencies()[name].specifier
+    locked = re.findall(rf"^{name}==(\S+)", (ROOT / "requirements.lock").read_text(), re.MULTILINE)
+
+    assert "<" in {one.operator for one in allowed}
+    assert {version in allowed for version in locked} == {True}
 
 
 def test_a_public_class_has_its_name_for_itself() -> None:

@@ -5,6 +5,7 @@ import math
 from dra_binder.allocations import has_binding_conditions
 from dra_binder.barrier import RECHECK_SECONDS, Member
 from dra_binder.conflicts import find_conflict
+from dra_binder.foreign import left_to_others
 from dra_binder.plan import Bound, Plan, make_plan
 from dra_binder.prechecks import is_contended, is_written, refusal
 from dra_binder.preparation import NotReady, check_readiness, combine, latest, seconds_between
@@ -46,7 +47,8 @@ class BindAttempt:
         pod = await self.progress.waiting_pod()
         if not isinstance(pod, Pod):
             return pod
-        plan = make_plan(self.request, pod)
+        foreign = await left_to_others(self.ports, self.request, pod, self.progress.settings.scheduler_names)
+        plan = foreign or make_plan(self.request, pod)
         if not isinstance(plan, Plan):
             return plan
         return (

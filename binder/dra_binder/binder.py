@@ -10,6 +10,7 @@ from structlog.typing import FilteringBoundLogger
 from dra_binder.attempt import BindAttempt
 from dra_binder.barrier import Barriers, Verdict
 from dra_binder.evictions import Evicted, EvictionAttempt
+from dra_binder.foreign import Foreign
 from dra_binder.plan import Bound, binding_state
 from dra_binder.ports import Ports
 from dra_binder.progress import Progress
@@ -124,7 +125,9 @@ class _Run:
             await self.ports.clock.sleep(max(end.after, ATTEMPTS.pause(self.progress.failures)))
         if isinstance(end, Bound):
             return await self._succeed(end)
-        return end if isinstance(end, Evicted) else await self._back_out(end)
+        if isinstance(end, Foreign):
+            self.log.info("left to another binder", reason=end.reason)
+        return end if isinstance(end, Evicted | Foreign) else await self._back_out(end)
 
     async def _attempt(self) -> Bound | Evicted | Stop:
         progress, promise = self.progress, self.request.spec.promise
@@ -197,9 +200,14 @@ class _Run:
         return Failed(reason, self.progress.failures)
 
     async def _forget(self, reason: str, pod: Pod | None) -> Ending:
-        """Leave the BindRequest to the garbage collector where that will take it, else delete it."""
-        is_collected = any(owner.kind == "Pod" for owner in self.request.metadata.owner_references)
-        if not is_collected or (pod is not None and pod.metadata.uid != self.request.pod_uid):
+        """Leave the BindRequest to the garbage collector if its pod owned it, else fail or delete it."""
+        owners = [owner.name for owner in self.request.metadata.owner_references if owner.kind == "Pod"]
+        if pod is None and owners and self.request.spec.pod_name not in owners:
+            problem = (
+                f"spec.podName names pod {self.request.pod_key}, which does not exist; its owner is pod {owners[0]}"
+            )
+            return await self._fail(f"BindRequest {self.request.key} is malformed: {problem}", None)
+        if not owners or (pod is not None and pod.metadata.uid != self.request.pod_uid):
             told = await self._insist(self._delete)
             if isinstance(told, ApiError):
                 return Unfinished(f"{reason}; undone, but the BindRequest is still there: {told}", ATTEMPTS.longest)

@@ -15,6 +15,7 @@ from dra_binder.steps import MAX_CONFLICTS, Unbound, post_binding, read_pod
 from dra_binder.stops import GiveUp, Gone, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import Sleep
+from dra_scheduling.model.kept_queue import with_kept_queue
 from dra_scheduling.model.pods import Pod
 
 
@@ -34,9 +35,10 @@ class DirectPorts(msgspec.Struct, frozen=True, kw_only=True):
 class DirectBind:
     """The bind of one pod, which is given at the newest version known."""
 
-    __slots__ = ("_is_in_doubt", "_node", "_pod", "_ports")
+    __slots__ = ("_is_in_doubt", "_node", "_pod", "_ports", "_queue")
 
-    def __init__(self, ports: DirectPorts, pod: Pod, node: str) -> None:
+    def __init__(self, ports: DirectPorts, pod: Pod, node: str, queue: str = "") -> None:
+        self._queue = queue
         self._ports = ports
         self._pod = pod
         self._node = node
@@ -62,7 +64,7 @@ class DirectBind:
         for _ in range(MAX_CONFLICTS):
             if not self._ports.may_write():
                 return Gone("this replica does not lead any more")
-            before = self._pod
+            before = with_kept_queue(self._pod, self._queue)
             try:
                 end = await post_binding(self._ports.pods, before, self._node, before.metadata.resource_version)
             except ApiError as error:

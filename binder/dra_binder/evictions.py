@@ -1,4 +1,4 @@
-"""Evicts the victims of a promise. Nobody is evicted before a dry run has passed for all victims of the whole gang."""
+"""Evicts the victims of a promise, once dry runs have passed for all victims and for the binds of the whole gang."""
 
 from collections.abc import Awaitable, Callable
 from http import HTTPStatus
@@ -9,6 +9,7 @@ from dra_binder.barrier import RECHECK_SECONDS
 from dra_binder.plan import Bound
 from dra_binder.preparation import in_short, seconds_between
 from dra_binder.progress import Progress
+from dra_binder.rehearsal import quota_shortage, rehearse
 from dra_binder.steps import read_pod
 from dra_binder.stops import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
@@ -37,7 +38,8 @@ class EvictionAttempt:
         if self._progress.request.phase == PENDING:
             return Evicted()
         stop = (
-            await self._for_each_victim(self._dry_run)
+            await self._rehearse()
+            or await self._for_each_victim(self._dry_run)
             or await self._progress.wait_while(self._seconds_at_barrier)
             or await self._for_each_victim(self._evict)
         )
@@ -48,13 +50,23 @@ class EvictionAttempt:
         await self._progress.write_status(PENDING, f"waiting for victims to terminate: {names or 'those of the gang'}")
         return Evicted()
 
-    async def _seconds_at_barrier(self) -> float | None:
+    async def _rehearse(self) -> Bound | Stop | None:
+        progress = self._progress
+        if progress.member is not None and progress.member.is_committed:
+            return None
+        pod = await progress.waiting_pod()
+        return await rehearse(self._ports, progress.request, pod) if isinstance(pod, Pod) else pod
+
+    async def _seconds_at_barrier(self) -> float | Stop | None:
         member = self._progress.member
-        if member is not None:
-            if not member.arrive():
-                return RECHECK_SECONDS
+        if member is not None and not member.arrive():
+            return RECHECK_SECONDS
+        if member is not None and member.is_committed:
+            return None
+        shortage = await quota_shortage(self._ports, self._progress.request)
+        if member is not None and shortage is None:
             member.commit()
-        return None
+        return shortage
 
     async def _for_each_victim(self, action: Callable[[Victim, Pod], Awaitable[None]]) -> Bound | Stop | None:
         for victim in self._promise.victims:

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 import msgspec
 
 from dra_binder.stops import GiveUp, Gone, Retry, Stop
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.bindrequests import (
     BindRequest,
@@ -305,3 +306,6 @@ def unknown_request(allocation: AllocationResult, requests: Iterable[DeviceReque
         if result.request not in names:
             return f"allocates device {result.device_id} for request {result.request!r}, which the claim does not have"
     return None
+
+
+keep_old_names(__name__)

@@ -11,6 +11,7 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
+from dra_deprecated.old_ports import NO_PORT, adapt_old_ports
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
@@ -20,6 +21,7 @@ from dra_scheduling.model.pods import Node, NodeAllocatableResourceClaimStatus, 
 
 SELECTED_BY_BINDER = "dra-scheduler.dev/selected-node"
 """Repeats the selected node on a PersistentVolumeClaim, so that an undo never removes somebody else's selection."""
+CLAIM_QUOTA = "count/resourceclaims.resource.k8s.io"
 
 
 class Claims(Protocol):
@@ -94,7 +96,7 @@ class Pods(PodBinder, Protocol):
     """Pods, with the parts of their status that are about devices."""
 
     async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
-        """Set `status.extendedResourceClaimStatus` and nothing else."""
+        """Set `status.extendedResourceClaimStatus` and nothing else. It is an error if the server drops it."""
         ...
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
@@ -119,6 +121,26 @@ class Evictions(Protocol):
 
     async def delete(self, pod: Pod) -> None:
         """Delete the pod, whatever budgets say."""
+        ...
+
+
+class DryRuns(Protocol):
+    """What the server would say to the writes of a later bind. Nothing is changed."""
+
+    async def create_claim(self, claim: ResourceClaim) -> None:
+        """Raise what `Claims.create` would raise."""
+        ...
+
+    async def bind(self, pod: Pod, node: str) -> None:
+        """Raise what `Pods.bind` would raise."""
+        ...
+
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
+        """Raise what `Pods.patch_status` would raise."""
+        ...
+
+    async def room_for_claims(self, namespace: str) -> int | None:
+        """Return how much of `CLAIM_QUOTA` the ResourceQuotas leave; None if no limit is known."""
         ...
 
 
@@ -326,11 +348,15 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     """All of them together."""
 
     claims: Claims
-    volumes: PersistentVolumes
+    volumes: PersistentVolumes = NO_PORT
     pods: Pods
-    evictions: Evictions
+    evictions: Evictions = NO_PORT
     bind_requests: BindRequests
     view: View
     clock: Clock
     changes: Changes
     report: Report
+    dry_runs: DryRuns | None = None
+
+    def __post_init__(self) -> None:
+        adapt_old_ports(self)

@@ -11,6 +11,7 @@ import msgspec
 from dra_binder.allocations import has_binding_conditions, is_reserved_for, is_same_allocation
 from dra_binder.ports import View, WaitCause
 from dra_binder.stops import GiveUp
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.claims import (
     DeviceCondition,
     DeviceRequestAllocationResult,
@@ -142,3 +143,6 @@ def in_short(lines: Sequence[str]) -> str:
 def seconds_between(start: str, end: str) -> float:
     """Return the seconds from one RFC 3339 time to another."""
     return (datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds()
+
+
+keep_old_names(__name__)

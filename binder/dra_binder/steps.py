@@ -17,6 +17,7 @@ from dra_kube.retry import Backoff
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.pods import Pod
 
 MAX_CONFLICTS = 5
@@ -154,7 +155,7 @@ async def post_binding(pods: PodBinder, pod: Pod, node: str, version: str = "") 
 
 async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
     """Bind the pod; after an unclear answer the pod itself says whether it is bound."""
-    end = await post_binding(ports.pods, plan.pod, plan.node)
+    end = await post_binding(ports.pods, with_kept_queue(plan.pod, kept_queue(request)), plan.node)
     if isinstance(end, Bound):
         return end
     if isinstance(end.found, ApiError):

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from dra_binder.allocations import is_reserved_for, released
+from dra_binder.allocations import consumer_keys, is_reserved_for, released
 from dra_binder.plan import special_names
 from dra_binder.ports import Claims, Ports, View
 from dra_binder.turns import Turns
@@ -30,7 +30,8 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
 def leftover_of(request: BindRequest, pod: Pod | None, view: View) -> Leftover:
     """Return the claims to look at: those that the cache shows, and those that may have been written since."""
     key, uid = request.pod_key, request.pod_uid
-    shown = tuple(view.claims_of_pod(uid))
+    # By name too: a malformed request may have the UID of another pod, which runs.
+    shown = tuple(claim for claim in view.claims_of_pod(uid) if (key, uid) in consumer_keys(claim))
     special = {claim.key for claim in shown if claim.is_special_claim_of(key.name, uid)}
     regular = {claim.key for claim in shown}
     in_status = ""

@@ -1,24 +1,38 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: binder
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: dra-binder
   namespace: dra-scheduler-system
   labels:
-    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/component: binder
+    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/part-of: dra-scheduler
 spec:
-  # One of them works, the other watches and takes over.
   replicas: 2
   selector:
     matchLabels:
-      app.kubernetes.io/name: dra-scheduler
       app.kubernetes.io/component: binder
+      app.kubernetes.io/name: dra-scheduler
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/component: binder
+        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/part-of: dra-scheduler
     spec:
       serviceAccountName: dra-binder
@@ -35,8 +49,8 @@ spec:
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels:
-              app.kubernetes.io/name: dra-scheduler
               app.kubernetes.io/component: binder
+              app.kubernetes.io/name: dra-scheduler
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -45,21 +59,21 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.1.0
+          image: dra-scheduler:0.3.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
               value: binder
-            # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false. The
-            # scheduler needs the same.
-            - name: DRA_FEATURE_GATES
-              value: ""
             - name: DRA_LEADER_ELECT
               value: "true"
             - name: DRA_HTTP_ADDRESS
               value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
             - name: DRA_LOG_FORMAT
-              value: json
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
           ports:
             - name: http
               containerPort: 8080
@@ -78,27 +92,13 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 500m
               memory: 384Mi
-            limits:
-              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: dra-binder
-  namespace: dra-scheduler-system
-  labels:
-    app.kubernetes.io/part-of: dra-scheduler
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels:
-      app.kubernetes.io/name: dra-scheduler
-      app.kubernetes.io/component: binder

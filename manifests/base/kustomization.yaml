@@ -1,9 +1,11 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# The CRDs are applied by themselves and first (docs/deployment.md): removing this must not remove BindRequests.
+# The CRDs are applied by themselves and first (docs/operate/install.md): removing this must not remove BindRequests.
 resources:
   - access
   - scheduler.yaml
   - binder.yaml
   - nodeclaims.yaml
   - podgroups.yaml
+  - flow-schema.yaml
+  - service.yaml

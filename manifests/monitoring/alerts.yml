@@ -23,6 +23,13 @@ groups:
       severity: warning
     annotations:
       summary: More than a fifth of the binds fail. kubectl get br -A -o wide has the reasons.
+  - alert: DraSchedulerEvictionLoop
+    expr: sum(increase(dra_scheduler_eviction_brakes_total[1h])) > 0
+    for: 1m
+    labels:
+      severity: warning
+    annotations:
+      summary: A job was evicted again and again, and is spared. kubectl get evictionrecords -A names it.
   - alert: DraSchedulerCyclesAreSlow
     expr: histogram_quantile(0.99, sum by (le) (rate(dra_scheduler_cycle_seconds_bucket[10m]))) > 3
     for: 15m

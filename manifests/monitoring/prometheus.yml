@@ -24,5 +24,5 @@ scrape_configs:
   metric_relabel_configs:
   - source_labels:
     - __name__
-    regex: dra_scheduler_.*
+    regex: dra_scheduler_.*|process_.*
     action: keep

@@ -43,6 +43,13 @@ ALERTS = (
         summary="More than a fifth of the binds fail. kubectl get br -A -o wide has the reasons.",
     ),
     Alert(
+        name="DraSchedulerEvictionLoop",
+        condition="sum(increase(%eviction_brakes_total[1h])) > 0",
+        minutes=1,
+        severity="warning",
+        summary="A job was evicted again and again, and is spared. kubectl get evictionrecords -A names it.",
+    ),
+    Alert(
         name="DraSchedulerCyclesAreSlow",
         condition="histogram_quantile(0.99, sum by (le) (rate(%cycle_seconds_bucket[10m]))) > 3",
         minutes=15,

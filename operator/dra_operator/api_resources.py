@@ -7,6 +7,8 @@ from dra_kube.resources import Kind, Resource
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.eviction_records import EvictionRecord
+from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -30,7 +32,9 @@ CSI_NODES = BY_KIND[CSINode]
 SLICES = BY_KIND[ResourceSlice]
 BIND_REQUESTS = BY_KIND[BindRequest]
 QUEUES = BY_KIND[Queue]
+EVICTION_RECORDS = BY_KIND[EvictionRecord]
 QUEUE_USAGES = BY_KIND[QueueUsage]
+HOLD_SETS = BY_KIND[HoldSet]
 POD_GROUPS = BY_KIND[PodGroup]
 NODE_POOLS = BY_KIND[NodePool]
 NODE_CLAIMS = BY_KIND[NodeClaim]
@@ -58,3 +62,4 @@ class WatchedKinds(NamedTuple):
 
 
 EVERY_KIND = WatchedKinds()
+LAUNCHER_KINDS = WatchedKinds((NODES,), (INSTANCE_TYPES, NODE_CLAIMS))

@@ -1,13 +1,15 @@
 """One stream of structured log lines: our own, and those of Kopf and aiohttp."""
 
 import logging
+import os
 import sys
 from collections.abc import Sequence
 
 import structlog
 from structlog.typing import FilteringBoundLogger, Processor
 
-from dra_operator.settings import LogFormat, Settings
+from dra_operator.settings import SETTINGS, LogFormat, Settings, unknown_variables
+from dra_scheduling import __version__
 
 Log = FilteringBoundLogger
 
@@ -18,9 +20,14 @@ QUIET = {
     "kopf._cogs.clients.api": logging.CRITICAL,
     # Every call of an event handler.
     "kopf.objects": logging.WARNING,
+    # Their debug lines would come before the one that names version and settings.
+    "kopf._core.reactor.running": logging.INFO,
+    "kopf.activities.startup": logging.INFO,
     "aiohttp.access": logging.WARNING,
     "asyncio": logging.WARNING,
 }
+ALWAYS_ANNOUNCED = frozenset({"roles", "scheduler_name", "eviction", "nodeclaims", "leader_elect"})
+"""The settings that say what the process may do to a cluster; others are announced where they are not the default."""
 
 
 def configure(settings: Settings) -> None:
@@ -61,6 +68,15 @@ def log(name: str) -> Log:
     """Return the logger of a part of the operator."""
     logger: Log = structlog.get_logger(f"dra_operator.{name}")
     return logger
+
+
+def announce(settings: Settings) -> None:
+    """Log the first line, with version and settings, and a warning for each variable that is no setting."""
+    texts = ((one, one.text_in(settings)) for one in SETTINGS)
+    shown = {one.field: text for one, text in texts if one.field in ALWAYS_ANNOUNCED or text != one.default}
+    log("program").info("starting dra-operator", version=__version__, **shown)
+    for line in unknown_variables(os.environ):
+        log("program").warning("a variable is ignored", problem=line)
 
 
 def _renderers(settings: Settings) -> Sequence[Processor]:

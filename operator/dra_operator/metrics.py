@@ -1,12 +1,18 @@
 """The metrics of /metrics: one registry, filled by every part, and a table of what is in it."""
 
+import platform
 from collections.abc import Sequence
 from typing import Final
 
 import msgspec
-from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram
+from prometheus_client import CollectorRegistry, Counter, Gauge, Histogram, ProcessCollector
+
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling import __version__
 
 REGISTRY = CollectorRegistry()
+PROCESS = ProcessCollector(registry=None)
+"""CPU time, memory and open files under Prometheus' usual names; empty where there is no /proc."""
 PREFIX: Final = "dra_scheduler_"
 
 
@@ -33,11 +39,13 @@ def _gauge(name: str, text: str, *labels: str) -> Gauge:
     return Gauge(PREFIX + name, text, labels, registry=REGISTRY)
 
 
-def _histogram(name: str, text: str, buckets: Sequence[float]) -> Histogram:
-    METRICS.append(Metric(PREFIX + name, "histogram", (), text))
-    return Histogram(PREFIX + name, text, registry=REGISTRY, buckets=buckets)
+def _histogram(name: str, text: str, buckets: Sequence[float], *labels: str) -> Histogram:
+    METRICS.append(Metric(PREFIX + name, "histogram", labels, text))
+    return Histogram(PREFIX + name, text, labels, registry=REGISTRY, buckets=buckets)
 
 
+BUILD_INFO = _gauge("build_info", "Always 1; the labels name the release.", "version", "python_version")
+BUILD_INFO.labels(__version__, platform.python_version()).set(1)
 LEADING = _gauge("leading", "1 while this replica is the active one of the role.", "role")
 CYCLE_SECONDS = _histogram(
     "cycle_seconds", "Duration of a scheduling cycle.", (0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10)
@@ -46,6 +54,12 @@ OUTCOMES = _counter("outcomes", "Decisions about pods, by kind of outcome.", "ou
 QUEUE = _gauge("queue_pods", "Pending pods in the scheduling queue, by state.", "state")
 PENDING = _gauge("pending_pods", "Pending pods, by the first reason of their last refusal.", "reason")
 WAITING_GANGS = _gauge("waiting_gangs", "Gangs below their minimum that have pending pods, by reason.", "reason")
+JOB_WAIT_SECONDS = _histogram(
+    "job_wait_seconds",
+    "Time from the creation of a pod, or of a gang's oldest pod, until it is placed. A gang counts once.",
+    (1, 3, 10, 30, 60, 300, 900, 1_800, 3_600, 4 * 3_600, 12 * 3_600, 86_400, 3 * 86_400),
+    "queue",
+)
 IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest or Binding is not written yet.")
 DEVICES = _gauge(
     "devices",
@@ -53,6 +67,7 @@ DEVICES = _gauge(
     "decisions and force-deleted pods in cool-down count, too.",
     "state",
 )
+PUBLISHED_DEVICES = _gauge("published_devices", "All devices of the ResourceSlices, in use or not.")
 QUEUE_QUOTA = _gauge(
     "queue_quota", "Quota of a Queue in cores, bytes or devices; +Inf if unlimited.", "queue", "resource"
 )
@@ -76,6 +91,7 @@ NODECLAIMS_WRITTEN = _counter(
     "nodeclaims_written", "NodeClaims that were created or extended by further pods, by result.", "result"
 )
 VICTIMS_IN_VAIN = _counter("victims_in_vain", "Pods that were evicted for a promise that the scheduler then gave up.")
+EVICTION_BRAKES = _counter("eviction_brakes", "Pauses that began for jobs that were evicted again and again.")
 NOMINATED_PODS = _counter("nominated_pods", "Pods that a NodeClaim was created or extended for.")
 NODECLAIM_STEPS = _counter("nodeclaim_steps", "Steps in the life cycle of NodeClaims, by kind of step.", "step")
 DISRUPTIONS = _counter("disruptions", "Nodes that were chosen for disruption, by reason.", "reason")
@@ -94,3 +110,6 @@ WATCH_VERSION = _gauge("watch_version", "Resource version up to which every chan
 REPAIRS = _counter("watch_repairs", "Objects of which a watch had missed a change.", "resource")
 INVALID_OBJECTS = _counter("invalid_objects", "Objects that were ignored because they are invalid.", "resource")
 EVENTS = _counter("events", "Kubernetes Events, by reason and by whether they were written.", "reason", "fate")
+
+
+keep_old_names(__name__)

@@ -4,31 +4,36 @@ import asyncio
 import gc
 import signal
 import time
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
 from http import HTTPStatus
 from typing import Any, Protocol
 
+from dra_access.connection import Connection
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.client import HttpApi
-from dra_operator.api.credentials import Access, NoAccessError
-from dra_operator.api.discovery import optional, unserved
+from dra_operator.api.credentials import Access, NoAccessError, open_connection
+from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Election, Leadership
-from dra_operator.api.permissions import missing, needed
-from dra_operator.api_resources import WatchedKinds
-from dra_operator.logs import log
-from dra_operator.metrics import DEVICES, WATCH_VERSION
+from dra_operator.api.leases import Election, Leadership, has_work, provider_role
+from dra_operator.api.permissions import Permission, missing, needed, needed_by_provider, needed_in_management_cluster
+from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
+from dra_operator.logs import announce, log
+from dra_operator.metrics import DEVICES, PUBLISHED_DEVICES, WATCH_VERSION
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.probes import HttpServer
+from dra_operator.providers import MachineProvider
+from dra_operator.providers.launcher import Launcher
 from dra_operator.roles.binder.role import BinderRole, EventReport
 from dra_operator.roles.binder.view import ClusterView
+from dra_operator.roles.cluster_api.role import ClusterApiRole, management_connection
 from dra_operator.roles.kwok.role import KwokRole
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.roles.scheduler.role import SchedulerRole
-from dra_operator.settings import NodeClaimsMode, Role, Settings
+from dra_operator.settings import Role, Settings
 from dra_operator.watch.audit import Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
@@ -38,13 +43,8 @@ from dra_operator.watch.tuning import WATCH_SECONDS
 from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.podgroups import PodGroup
-from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.workloads import BatchJob, Deployment
 from dra_scheduling.wire import KubernetesObject
 
-BUSY_KINDS: tuple[Kind, ...] = (Pod, PodGroup, BatchJob, Deployment)
-"""They change with every pod, so their events skip Kopf's workers."""
 FINISH_SECONDS = 4.0
 LOOK_SECONDS = 2.0
 RECHECK_SECONDS = 30.0
@@ -79,7 +79,10 @@ class RunningRole(Protocol):
 
 
 class Runtime:
-    """Everything of one process. `stop_process` is called when it cannot go on; `failure` then says why."""
+    """Everything of one process. `stop_process` is called when it cannot go on; `failure` then says why.
+
+    A process with a `provider` has no roles: it runs that provider's launcher.
+    """
 
     def __init__(
         self,
@@ -87,13 +90,15 @@ class Runtime:
         *,
         stop_process: Callable[[], None] | None = None,
         clock: Clock = time.monotonic,
+        provider: MachineProvider | None = None,
     ) -> None:
+        self._provider = provider
         self.settings = settings
         self.failure = ""
         self._stop_process = stop_process or _terminate
         self._clock = clock
         self._silent: tuple[str, ...] = ()
-        self._kinds = WatchedKinds.of(settings.roles)
+        self._kinds = WatchedKinds.of(settings.roles) if provider is None else LAUNCHER_KINDS
         self._optional: tuple[Resource, ...] = ()
         self.cache = Cache()
         self.watches = Watches(self._clock, self._listed, self._kinds.required)
@@ -105,33 +110,44 @@ class Runtime:
             clock=self._clock,
             features=settings.feature_gates,
         )
-        self.access = Access(partial(open_session, self.watches), clock=self._clock)
+        read = partial(open_connection, settings.kubeconfig, settings.context)
+        self.access = Access(partial(open_session, self.watches), clock=self._clock, read=read)
         self.http = HttpServer(settings.http_address, self.problems)
         self._synced = asyncio.Event()
         self._unready: tuple[str, ...] = ("starting",)
-        self._missing: tuple[str, ...] = ()
-        self._roles: dict[Role, RunningRole] = {}
-        self._leaderships: dict[Role, Leadership] = {}
+        self._missing: dict[str, tuple[str, ...]] = {}
+        self._roles: dict[str, RunningRole] = {}
+        self._leaderships: dict[str, Leadership] = {}
         self._elections: list[Election] = []
         self._tasks: set[asyncio.Task[None]] = set()
         self._api: HttpApi | None = None
+        self._lease_api: HttpApi | None = None
+        self._management: Connection | None = None
         self._intake: Intake | None = None
         self._upgrades: Upgrades | None = None
 
     async def start(self) -> None:
         """Return when Kopf may begin to watch. Raises `NoAccessError` or `AddressInUseError`; nothing is left then."""
         _collect_seldom()
-        self.access.load()
+        self.access.find()
+        self._management = management_connection(self.settings)
+        announce(self.settings)
         self._api = HttpApi(self.access)
         try:
+            self._unready = (f"logging in to {self.access.server}",)
             await self.http.start()
-            await self._until_served(self._api)
+            await asyncio.to_thread(self.access.load)
+            self._unready = ("starting",)
+            outdated = await self._until_served(self._api)
         except BaseException:
             await self.stop()
             raise
         for resource in self._optional:
             self.watches.add(resource)
+        self._upgrades = Upgrades(self._api, self._optional, self.fail, self._kinds)
+        self._upgrades.take_version(outdated)
         self._build(self._api)
+        self._spawn(self._upgrades.run())
         self.watches.begin()
         self._unready = ()
 
@@ -143,7 +159,7 @@ class Runtime:
     def observe(self, kind: Kind, event: Mapping[str, Any]) -> None:
         """Take in a watch event of Kopf's."""
         if self._intake is not None:
-            self._intake.observe(kind, event["type"], event["object"])
+            self._intake.handle(kind, event)
             self._look_if_synced()
 
     def problems(self) -> tuple[str, ...]:
@@ -153,9 +169,14 @@ class Runtime:
         unlisted = tuple(f"{name}: not listed yet" for name in self.watches.unlisted())
         seconds = self.settings.watch_silence_seconds
         silent = tuple(f"{name}: nothing heard for {seconds:g} s" for name in self.watches.silent(seconds))
-        unserved = self._upgrades.problems if self._upgrades is not None else ()
+        unserved = self._upgrades.outdated + self._upgrades.problems if self._upgrades is not None else ()
         mute = tuple(f"{name}: its watch has missed changes, it is being listed anew" for name in self.watches.mute())
-        return unserved + unlisted + silent + mute + self._missing
+        blind = tuple(f"{name}: its watch is quiet and its list fails: {why}" for name, why in self.watches.blind())
+        watchers = (role for role in self._roles.values() if isinstance(role, PodGroupsRole | ClusterApiRole))
+        own_watches = tuple(line for role in watchers for line in role.problems())
+        leases = tuple(dict.fromkeys(one.problem for one in self._elections if one.problem))
+        lacking = tuple(line for lines in self._missing.values() for line in lines)
+        return unserved + unlisted + silent + mute + blind + own_watches + lacking + leases
 
     async def stop(self) -> None:
         """Take up nothing more, end or leave what is under way, give the Leases back."""
@@ -165,9 +186,11 @@ class Runtime:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         await asyncio.gather(*(election.release() for election in self._elections))
+        self.access.close()
+        if isinstance(machines := self._roles.get(Role.CLUSTER_API), ClusterApiRole):
+            await machines.close()
         await self.http.stop()
-        if self._api is not None:
-            await self._api.close()
+        await asyncio.gather(*(api.close() for api in (self._api, self._lease_api) if api is not None))
 
     def fail(self, reason: str) -> None:
         """End the process, since it cannot do its work any more."""
@@ -179,23 +202,31 @@ class Runtime:
     def _build(self, api: HttpApi) -> None:
         recorder = Recorder(api, self.settings.identity, self._clock)
         for role in sorted(self.settings.roles, reverse=True):
-            leadership = Leadership(role, self._leadership_changed, self._clock)
-            running = self._role(role, api, recorder, leadership)
-            if running is None:
+            if not has_work(role, self.settings, self.watches.resources):
                 _log.info("this version does nothing in this role", role=role.value)
                 continue
-            self._leaderships[role] = leadership
-            self._roles[role] = running
+            self._leaderships[role] = Leadership(role, self._leadership_changed, self._clock)
+            self._roles[role] = self._role(role, api, recorder, self._leaderships[role])
+        if self._provider is not None:
+            name = provider_role(self._provider.name)
+            self._leaderships[name] = Leadership(name, self._leadership_changed, self._clock)
+            self._roles[name] = Launcher(
+                self._provider,
+                api=api,
+                cache=self.cache,
+                recorder=recorder,
+                leadership=self._leaderships[name],
+                features=self.settings.feature_gates,
+            )
         bad_input = BadInput(recorder, self._pod_refused(), self._supply())
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
         self._intake = Intake(self.cache, self.watches, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
-        for kind in BUSY_KINDS:
-            if kind in self.watches:
-                self.watches[kind].shortcut = partial(self.observe, kind)
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
+            PUBLISHED_DEVICES.set_function(self.view.devices_published)
         for resource in self.watches.resources:
+            self.watches[resource.kind].take_entries = partial(self._take_entries, self._intake, resource.kind)
             WATCH_VERSION.labels(resource.name).set_function(partial(self._progress, resource.kind))
         audit = Audit(
             api,
@@ -205,14 +236,12 @@ class Runtime:
             clock=self._clock,
             quiet_seconds=self.settings.watch_silence_seconds,
         )
-        self._upgrades = Upgrades(api, self._optional, self.fail, self._kinds)
-        jobs = (recorder.run(), self.access.run(), audit.run(), self._upgrades.run(), self._watch_the_watches())
-        self._spawn(*jobs, self._go(api))
+        self._spawn(recorder.run(), self.access.run(), audit.run(), self._watch_the_watches(), self._go(api))
 
     def _progress(self, kind: Kind) -> int:
         return self.watches[kind].progress
 
-    def _role(self, role: Role, api: HttpApi, recorder: Recorder, leadership: Leadership) -> RunningRole | None:
+    def _role(self, role: Role, api: HttpApi, recorder: Recorder, leadership: Leadership) -> RunningRole:
         if role is Role.SCHEDULER:
             return SchedulerRole(
                 self.settings,
@@ -236,13 +265,20 @@ class Runtime:
                 leadership=leadership,
                 gate=self._gate,
             )
-        if role is Role.NODECLAIMS and self.settings.nodeclaims is not NodeClaimsMode.OFF:
+        if role is Role.NODECLAIMS:
             return NodeClaimsRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
-        if role is Role.PODGROUPS and self.settings.grouping and PodGroup in self.watches:
+        if role is Role.PODGROUPS:
             return PodGroupsRole(self.settings, api=api, cache=self.cache, tell=recorder.tell, leadership=leadership)
-        if role is Role.KWOK:
-            return KwokRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
-        return None
+        if role is Role.CLUSTER_API:
+            return ClusterApiRole(
+                self.settings,
+                api=api,
+                management=self._management,
+                cache=self.cache,
+                recorder=recorder,
+                leadership=leadership,
+            )
+        return KwokRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
 
     def _pod_refused(self) -> PodRefused | None:
         scheduler = self._roles.get(Role.SCHEDULER)
@@ -252,13 +288,15 @@ class Runtime:
         keeper = self._roles.get(Role.NODECLAIMS)
         return keeper if isinstance(keeper, NodeClaimsRole) else None
 
-    async def _until_served(self, api: HttpApi) -> None:
-        """Wait for a cluster that has every kind: Kopf looks for them only once."""
+    async def _until_served(self, api: HttpApi) -> tuple[str, ...]:
+        """Wait for a cluster that has every kind, since Kopf looks only once; return a line if it is too old."""
         told: tuple[str, ...] = ()
+        outdated: tuple[str, ...] = ()
         while True:
             try:
                 lines = await unserved(api, self._kinds)
                 self._optional = await optional(api, self._kinds)
+                outdated = await too_old(api)
                 self.access.accepted()
             except ApiError as error:
                 await self._look_at_refusal(error)
@@ -267,7 +305,7 @@ class Runtime:
                 _log.info(
                     "optional kinds", watched=tuple(f"{one.plural} in {one.api_version}" for one in self._optional)
                 )
-                return
+                return outdated
             self._unready = lines
             if lines != told:
                 _log.warning("waiting", problems=lines)
@@ -281,30 +319,42 @@ class Runtime:
     async def _go(self, api: HttpApi) -> None:
         """Let the roles begin once every kind was listed."""
         jobs = [job for role in self._roles.values() for job in role.jobs()]
-        self._spawn(*jobs, self._check_permissions(api))
+        self._spawn(*jobs, *self._permission_checks(api))
         started = self._clock()
         await self._synced.wait()
         _settle_memory()
         _log.info("every kind is listed", seconds=round(self._clock() - started, 2))
+        # Connections of their own: behind a burst of binds a renewal would come too late.
+        self._lease_api = HttpApi(self.access)
         for leadership in self._leaderships.values():
             if not self.settings.leader_elect:
                 leadership.take()
                 continue
-            election = Election(api, leadership, self.settings, self._clock)
+            election = Election(self._lease_api, leadership, self.settings, self._clock)
             self._elections.append(election)
             self._spawn(election.run())
 
-    async def _check_permissions(self, api: HttpApi) -> None:
+    def _permission_checks(self, api: HttpApi) -> Iterator[Coroutine[None, None, None]]:
+        wanted = needed(self.settings, self.watches.resources)
+        if self._provider is not None:
+            wanted = needed_by_provider(self.settings, self._provider.name, self.watches.resources)
+        yield self._check_permissions(api, wanted)
+        if self._management is not None and isinstance(role := self._roles.get(Role.CLUSTER_API), ClusterApiRole):
+            wanted_there = needed_in_management_cluster(self.settings)
+            yield self._check_permissions(role.management, wanted_there, " of the management cluster")
+
+    async def _check_permissions(self, api: HttpApi, wanted: Sequence[Permission], where: str = "") -> None:
         while True:
+            before = self._missing.get(where, ())
             try:
-                lacking = await missing(api, needed(self.settings, self.watches.resources))
+                lacking = tuple(line + where for line in await missing(api, wanted))
             except ApiError as error:
                 if error.code == HTTPStatus.FORBIDDEN:
                     return
-                lacking = self._missing
-            if lacking and lacking != self._missing:
+                lacking = before
+            if lacking and lacking != before:
                 _log.error("permissions are missing", problems=lacking)
-            self._missing = lacking
+            self._missing[where] = lacking
             if not lacking:
                 return
             await asyncio.sleep(RECHECK_SECONDS)
@@ -325,6 +375,10 @@ class Runtime:
         if abandoned:
             self.fail(f"nobody watches {', '.join(abandoned)} any more")
 
+    def _take_entries(self, intake: Intake, kind: Kind, entries: Sequence[Mapping[str, Any]]) -> None:
+        intake.take_entries(kind, entries)
+        self._look_if_synced()
+
     def _listed(self, resource: Resource, uids: frozenset[str]) -> None:
         if self._intake is not None:
             self._intake.listed(resource, uids)
@@ -334,7 +388,7 @@ class Runtime:
         if not self._synced.is_set() and self.watches.are_synced:
             self._synced.set()
 
-    def _leadership_changed(self, role: Role) -> None:
+    def _leadership_changed(self, role: str) -> None:
         self._roles[role].leadership_changed()
 
     def _spawn(self, *jobs: Coroutine[None, None, None]) -> None:
@@ -362,3 +416,6 @@ def _settle_memory() -> None:
 
 def _terminate() -> None:
     signal.raise_signal(signal.SIGTERM)
+
+
+keep_old_names(__name__)

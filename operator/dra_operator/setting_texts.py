@@ -6,6 +6,7 @@ from typing import Any, NewType, get_args, get_origin
 
 import msgspec
 
+from dra_operator.default_queue import default_queue_of
 from dra_scheduling.basics.features import Features, features_named
 from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.charges.gpu_setting import gpu_named
@@ -15,6 +16,8 @@ ScoringText = NewType("ScoringText", str)
 """A text that `scoring_named` accepts."""
 GpuText = NewType("GpuText", str)
 """A text that `gpu_named` accepts."""
+QueueText = NewType("QueueText", str)
+"""A text that `default_queue_of` accepts."""
 SpreadText = NewType("SpreadText", str)
 """A text that `default_constraints_of` accepts."""
 
@@ -36,6 +39,8 @@ def _plain(text: str, kind: Any) -> Any:  # noqa: ANN401  what `msgspec.convert`
         gpu_named(text)
     if base is SpreadText:
         default_constraints_of(text)
+    if base is QueueText:
+        default_queue_of(text)
     if base is Features:
         return features_named(text)
     if get_origin(base) is frozenset:
@@ -54,3 +59,24 @@ def expected_text(base: Any) -> str:  # noqa: ANN401  a type
     if base is bool:
         return "true or false"
     return f"one of {', '.join(base)}" if isinstance(base, type) and issubclass(base, Enum) else "a text"
+
+
+def placeholder(kind: Any, field: str) -> str:  # noqa: ANN401  an annotated type
+    """Return what stands for the value of a setting in help."""
+    base = get_args(kind)[0]
+    if get_origin(base) is frozenset:
+        entry = get_args(base)[0]
+        return f"{_choices(entry) or 'NAME'}[,...]"
+    if base is Features:
+        return "GATE=true|false[,...]"
+    if base in {int, float}:
+        return "SECONDS" if field.endswith("_seconds") else "NUMBER"
+    if base == Path | None:
+        return "PATH"
+    return _choices(base) or field.rpartition("_")[2].upper()
+
+
+def _choices(base: Any) -> str:  # noqa: ANN401  a type
+    if base is bool:
+        return "true|false"
+    return "|".join(one.value for one in base) if isinstance(base, type) and issubclass(base, Enum) else ""

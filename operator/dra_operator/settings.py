@@ -1,9 +1,11 @@
 """The settings, each declared once: environment variables `DRA_…`, which flags of `dra-operator` override."""
 
 import os
+import re
 import socket
 import uuid
 from collections.abc import Mapping
+from difflib import get_close_matches
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated, Any, get_args
@@ -11,11 +13,21 @@ from typing import Annotated, Any, get_args
 import msgspec
 from msgspec import Meta
 
-from dra_operator.setting_texts import GpuText, ScoringText, SpreadText, expected_text, parse_text
+from dra_deprecated.old_members import OldAttribute
+from dra_operator.setting_texts import (
+    GpuText,
+    QueueText,
+    ScoringText,
+    SpreadText,
+    expected_text,
+    parse_text,
+    placeholder,
+)
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
+from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS
 from dra_scheduling.jobs.owner_kinds import FURTHER_KIND
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
@@ -23,9 +35,15 @@ from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 DEFAULT_NAMESPACE = "dra-scheduler-system"
 AUTO = "auto"
+OBJECT_NAME = r"^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$"
+CLONED_KIND = r"^[A-Z][A-Za-z0-9]*(?<!Template)(\.[-a-z0-9.]+)?$"
 
 RENAMED: Mapping[str, str] = {"DRA_SCORE_PROFILE": "DRA_SCORING"}
 """Variables of earlier versions, and what stands in their place (empty: nothing does); they are refused."""
+PROGRAM_DEFAULTS: Mapping[str, str] = {"DRA_LEADER_ELECT": "true"}
+"""What differs under `dra-operator` from `kopf run`, where a laptop has one replica."""
+# kubelet gives a container such variables for each Service of its namespace, and ours begin with `dra-`.
+SERVICE_LINK = re.compile(r"_SERVICE_(HOST|PORT(_\w+)?)$|_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?$")
 
 
 class SettingsError(ValueError):
@@ -40,15 +58,22 @@ class Role(StrEnum):
     NODECLAIMS = "nodeclaims"
     PODGROUPS = "podgroups"
     KWOK = "kwok"
+    CLUSTER_API = "cluster-api"
 
 
 class NodeClaimsMode(StrEnum):
     """Who makes nodes for pods that fit nowhere."""
 
     OWN = "own"
+    KARPENTER = "karpenter"
     PLAN = "plan"
     GATE = "gate"
     OFF = "off"
+
+    @property
+    def creates(self) -> bool:
+        """Whether NodeClaims are created, and those of our group managed."""
+        return self in {NodeClaimsMode.OWN, NodeClaimsMode.KARPENTER}
 
 
 class BindRequestsMode(StrEnum):
@@ -92,7 +117,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 
     roles: Annotated[
         frozenset[Role],
-        _meta("Roles of this process, a comma list of scheduler, binder, nodeclaims, podgroups, kwok.", min_length=1),
+        _meta(f"Roles of this process, a comma list of {', '.join(Role)}.", min_length=1),
     ] = frozenset({Role.SCHEDULER, Role.BINDER, Role.NODECLAIMS, Role.PODGROUPS})
     scheduler_name: Annotated[
         frozenset[str],
@@ -121,7 +146,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     log_format: Annotated[LogFormat, _meta("Log format. auto: console on a terminal, json elsewhere.")] = LogFormat.AUTO
     log_level: Annotated[LogLevel, _meta("Log level.")] = LogLevel.INFO
     namespace: Annotated[
-        str, _meta(f"Namespace of the Leases. auto: the pod's own, or {DEFAULT_NAMESPACE} outside a pod.")
+        str,
+        _meta(f"Namespace of the Leases. auto: the pod's own; outside a pod {DEFAULT_NAMESPACE}, created if missing."),
     ] = AUTO
     identity: Annotated[
         str, _meta("Name of this replica in Leases and Events. auto: the host name with a random suffix.")
@@ -143,11 +169,14 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     ] = 30.0
     eviction: Annotated[
         EvictionMode,
-        _meta("Evict pods by preemption, reclaim and consolidation. report: only say on the pod who would have to go."),
+        _meta(
+            "on: evict pods by preemption, reclaim and consolidation; report: only say on the pod who would have to "
+            "go; off: look for no victims."
+        ),
     ] = EvictionMode.ON
-    prefer: Annotated[Prefer, _meta("What to try first for a job that fits nowhere: a new node, or victims.")] = (
-        Prefer.PROVISION
-    )
+    prefer: Annotated[
+        Prefer, _meta("What to try first for a job that fits nowhere. provision: a new node; evict: victims.")
+    ] = Prefer.PROVISION
     budgets: Annotated[
         BudgetPolicy,
         _meta(
@@ -157,6 +186,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     ] = BudgetPolicy.RESPECT
     pod_consolidation: Annotated[
         bool, _meta("In a cluster with Queues, move preemptible pods to other nodes to make room for a job.")
+    ] = True
+    eviction_brake: Annotated[
+        bool, _meta("Spare a job that was evicted three times within an hour, for a time that grows.")
     ] = True
     grouping: Annotated[
         bool, _meta("Make gangs of the pods of JobSets and other owners. They wait for the role podgroups.")
@@ -171,6 +203,15 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     staleness_seconds: Annotated[
         float, _seconds("Evict a gang that runs below its minimum for this many seconds. -1: never.", -1, 86_400)
     ] = DEFAULT_GRACE
+    replacement_seconds: Annotated[
+        float,
+        _seconds(
+            "Hold the places of a running gang for its replacements for this many seconds, beyond the back-off of "
+            "its owner. 0: never.",
+            0,
+            3_600,
+        ),
+    ] = DEFAULT_SECONDS
     scoring: Annotated[
         ScoringText,
         _meta(
@@ -186,6 +227,13 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             "a comma list of DeviceClasses, extended resources, counter=NAME and capacity=NAME",
         ),
     ] = GpuText(DEFAULT_GPU_TEXT)
+    default_queue: Annotated[
+        QueueText,
+        _meta(
+            "The spec.resources of the Queue default-queue, as JSON. A new leader of the scheduler creates or updates "
+            "it, and needs the right to."
+        ),
+    ] = QueueText("")
     default_spread: Annotated[
         SpreadText,
         _meta(
@@ -221,7 +269,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     nodeclaims: Annotated[
         NodeClaimsMode,
         _meta(
-            "NodeClaims. own: create and manage them; plan: only report which would be created; "
+            "NodeClaims. own: create and manage them; karpenter: also create them in Karpenter's NodePools, for pods "
+            "with DRA devices and gangs; plan: only report which would be created; "
             "gate: only hold new nodes until their DRA drivers have published; off: ignore them."
         ),
     ] = NodeClaimsMode.OWN
@@ -266,12 +315,51 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     kwok_pod_seconds: Annotated[
         float, _seconds("Seconds that pods run on fake nodes. 0: until they are deleted.", 0, 86_400)
     ] = 0.0
+    cluster_api_namespace: Annotated[
+        str,
+        _meta(
+            "Namespace of the Cluster, its MachineDeployments and its Machines. The role cluster-api needs it.",
+            "the name of a namespace",
+            pattern=OBJECT_NAME,
+        ),
+    ] = ""
+    cluster_api_cluster: Annotated[
+        str,
+        _meta(
+            "Name of the Cluster object of this cluster. The role cluster-api needs it.",
+            "the name of a Cluster",
+            pattern=OBJECT_NAME,
+        ),
+    ] = ""
+    cluster_api_kinds: Annotated[
+        frozenset[Annotated[str, Meta(pattern=CLONED_KIND)]],
+        _meta(
+            "Kinds that the role cluster-api clones from templates, such as AWSMachine,KubeadmConfig; it needs them. "
+            "Write Kind.group for a group other than Cluster API's usual two.",
+            "a comma list of kinds without Template, such as AWSMachine,KubeadmConfig",
+        ),
+    ] = frozenset()
+    cluster_api_kubeconfig: Annotated[
+        Path | None, _meta("Kubeconfig file of the management cluster. Without one: that of this cluster.")
+    ] = None
+    cluster_api_context: Annotated[
+        str, _meta("Context of the management cluster. Without one: the current context of its kubeconfig.")
+    ] = ""
     watch_silence_seconds: Annotated[
         float, _seconds("Fail /readyz if a watch has been silent for this many seconds.", 1, 3_600)
     ] = 60.0
     record: Annotated[
         Path | None, _meta("Folder in which the scheduler records what it observes and decides, for dra replay.")
     ] = None
+    kubeconfig: Annotated[
+        Path | None, _meta("Kubeconfig file. Without one: KUBECONFIG, ~/.kube/config or the pod's service account.")
+    ] = None
+    context: Annotated[str, _meta("Context of the kubeconfig. Without one: its current context.")] = ""
+
+    @property
+    def is_managed_elsewhere(self) -> bool:
+        """Whether Cluster API's management cluster is reached in another way than this cluster."""
+        return bool(self.cluster_api_kubeconfig or self.cluster_api_context)
 
     @classmethod
     def from_environment(
@@ -289,6 +377,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         given = {name: text for name, text in {**variables, **(flags or {})}.items() if text.strip()}
         _refuse_renamed(given, renamed)
         values = {setting.field: value for setting in SETTINGS if (value := setting.value(given)) is not None}
+        if Role.CLUSTER_API in values.get("roles", ()):
+            _require(values, Role.CLUSTER_API, "cluster_api_namespace", "cluster_api_cluster", "cluster_api_kinds")
         return _resolved(cls(**values))
 
 
@@ -300,6 +390,7 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True):
     default: str
     help: str
     expected: str
+    meaning = OldAttribute("help")
 
     @property
     def variable(self) -> str:
@@ -310,6 +401,15 @@ class Setting(msgspec.Struct, frozen=True, kw_only=True):
     def flag(self) -> str:
         """The flag of `dra-operator`."""
         return flag_of(self.variable)
+
+    @property
+    def placeholder(self) -> str:
+        """What stands for the value in help: the values themselves where they are few."""
+        return placeholder(self.kind, self.field)
+
+    def text_in(self, settings: Settings) -> str:
+        """Return the setting's value as it would be written."""
+        return _shown(getattr(settings, self.field))
 
     def value(self, given: Mapping[str, str]) -> Any:  # noqa: ANN401  of the field's type
         """Return what is given for the setting, None if nothing is. Raises `SettingsError`."""
@@ -331,11 +431,37 @@ def flag_of(variable: str) -> str:
     return f"--{variable.removeprefix('DRA_').lower().replace('_', '-')}"
 
 
+def unknown_variables(environment: Mapping[str, str]) -> tuple[str, ...]:
+    """Return a line for each variable `DRA_…` that is no setting, with the nearest one that is."""
+    known = {setting.variable for setting in SETTINGS} | RENAMED.keys()
+    names = (name for name in sorted(environment) if name.upper().startswith("DRA_") and name not in known)
+    return tuple(f"{name} is no setting{_hint(name)}" for name in names if not SERVICE_LINK.search(name))
+
+
+def nearest_setting(name: str) -> Setting | None:
+    """Return the setting that a misspelt variable or flag comes closest to, None if none is close."""
+    by_field = {setting.field: setting for setting in SETTINGS}
+    # Without the prefix, by which all names look alike.
+    word = name.lower().replace("-", "_").lstrip("_").removeprefix("dra_")
+    return next((by_field[field] for field in get_close_matches(word, by_field, n=1)), None)
+
+
+def _hint(name: str) -> str:
+    nearest = nearest_setting(name)
+    return f": did you mean {nearest.variable}?" if nearest else ": dra-operator --help lists them"
+
+
 def _refuse_renamed(given: Mapping[str, str], renamed: Mapping[str, str]) -> None:
     for old, new in renamed.items():
         for name, instead in ((old, new), (flag_of(old), new and flag_of(new))):
             if name in given:
                 raise SettingsError(f"{name} is gone: {f'set {instead} instead' if instead else 'leave it out'}")
+
+
+def _require(values: Mapping[str, object], role: Role, *fields: str) -> None:
+    for setting in SETTINGS:
+        if setting.field in fields and not values.get(setting.field):
+            raise SettingsError(f"{setting.variable} is not set: the role {role} expects {setting.expected}")
 
 
 def _resolved(settings: Settings) -> Settings:
@@ -368,7 +494,10 @@ def _shown(value: Any) -> str:  # noqa: ANN401  a default of any field
             return str(value).lower()
         case float():
             return f"{value:g}"
-        case None | Features():
+        case Features():
+            switched = sorted(value.gates ^ DEFAULT_FEATURES.gates)
+            return ",".join(f"{gate}={_shown(value.has(gate))}" for gate in switched)
+        case None:
             return ""
         case _:
             return str(value)

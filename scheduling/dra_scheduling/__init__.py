@@ -21,6 +21,8 @@ deciding it, `scheduler.cluster.statement()` opens a `Statement`.
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from dra_deprecated.old_places import keep_old_modules
+
 if TYPE_CHECKING:
     from dra_scheduling.basics.features import Features
     from dra_scheduling.cluster.cluster import Cluster
@@ -38,6 +40,9 @@ if TYPE_CHECKING:
     from dra_scheduling.cycle.scheduler_state import SchedulerSettings
     from dra_scheduling.state.assignments import Assignment
     from dra_scheduling.wire import read
+
+__version__ = "0.3.0"
+"""The release. The wheel, the chart, the image tag, the log and the metrics take it from here."""
 
 __all__ = [
     "Assignment",
@@ -78,3 +83,6 @@ def __getattr__(name: str) -> object:
         if name in names:
             return names[name]
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
+
+keep_old_modules(__name__)

@@ -5,27 +5,20 @@ import gc
 import os
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import redirect_stderr
 from importlib import import_module
 from pathlib import Path
 from typing import TextIO
 
-from dra_simulator.arguments import parser
+from dra_simulator import completion
+from dra_simulator.arguments import ALL_COMMANDS, parser
+from dra_simulator.escaping import EscapingStream
+from dra_simulator.own_commands import COMPLETE
 from dra_simulator.problems import InputProblem, UnusableInputError
 
-COMMANDS = {
-    "simulate": "dra_simulator.commands:run_simulate",
-    "check": "dra_simulator.commands:run_check",
-    "replay": "dra_simulator.replay:run_replay",
-    "explain": "dra_simulator.explain.explain_command:run_explain",
-    "devices": "dra_simulator.live:run_devices",
-    "claims": "dra_simulator.live:run_claims",
-    "nodeclaims": "dra_simulator.nodeclaims:run_nodeclaims",
-    "gangs": "dra_simulator.gangs:run_gangs",
-    "queues": "dra_simulator.queues:run_queues",
-    "dump": "dra_simulator.live:run_dump",
-}
+COMMANDS = {command.name: command.run for command in ALL_COMMANDS}
 PLUGIN = "kubectl-dra"
-UNUSABLE = 2
+UNUSABLE, INTERRUPTED = 2, 130
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -37,6 +30,8 @@ def main(argv: Sequence[str] | None = None) -> int:
     try:
         code = _run(sys.argv[1:] if argv is None else argv)
         sys.stdout.flush()
+    except KeyboardInterrupt:
+        return INTERRUPTED
     except BrokenPipeError:
         # Whoever read the output has seen enough.
         _write_no_more()
@@ -52,12 +47,15 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def _run(argv: Sequence[str]) -> int:
+    if argv and argv[0] == COMPLETE:
+        return completion.main(argv[1:])
     arguments = parser(_program()).parse_args(argv)
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")
     run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)
     try:
-        return run(arguments)
+        with redirect_stderr(EscapingStream(sys.stderr)):
+            return run(arguments)
     except UnusableInputError as error:
         sys.stderr.writelines(f"{problem}\n" for problem in error.problems)
         return UNUSABLE
@@ -65,6 +63,11 @@ def _run(argv: Sequence[str]) -> int:
         # Parameters of drivers are never looked into, so only writing them shows how deep they are.
         sys.stderr.write(f"{InputProblem('input', 'object', '$', 'expected less deep nesting')}\n")
         return UNUSABLE
+    except MemoryError:
+        # Told outside of this block, whose traceback holds all that memory.
+        pass
+    sys.stderr.write(f"{InputProblem('input', 'object', '-', 'expected what fits in the memory of this process')}\n")
+    return UNUSABLE
 
 
 def _write_no_more() -> None:

@@ -1,32 +1,19 @@
-"""The commands that work on files: what is read, what is written where, and with which code they end."""
+"""The commands that work on files: what is read, and with which code they end.
+
+Files are read before the scheduler is imported, which takes longer than to refuse one that is past a limit.
+"""
 
 import argparse
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
-from pathlib import Path
+from collections.abc import Sequence
 
 import msgspec
 
-from dra_scheduling.model.pods import Pod
-from dra_simulator.arguments import topology_args_of
-from dra_simulator.check.everything import check
-from dra_simulator.check.findings import Finding, Severity
-from dra_simulator.complete import Kept, World, complete
-from dra_simulator.eviction_flags import eviction_of, simulated_seconds
-from dra_simulator.explain.explain_json import explanation_as_json
-from dra_simulator.explain.explain_pod import Listener
-from dra_simulator.explain.explain_text import explanation_blocks
-from dra_simulator.identity import pod_called
-from dra_simulator.ignored_input import ignored_blocks, mention_ignored
-from dra_simulator.launch.without_nodes import what_if, what_if_blocks, what_if_in_plain_values
+from dra_simulator.check.findings import Finding, Severity, findings_blocks
+from dra_simulator.file_commands import is_strict
 from dra_simulator.load import load
-from dra_simulator.output import emit
-from dra_simulator.problems import InputProblem, UnusableInputError
-from dra_simulator.report import findings_blocks, simulation_blocks
-from dra_simulator.result import result_of
-from dra_simulator.simulate import Nodes, Whose, cluster_of, simulate
-from dra_simulator.trace import Trace
+from dra_simulator.output import Block, emit
+from dra_simulator.problems import InputProblem, UnusableInputError, each_once
 
 DONE, SAYS_NO = 0, 1
 
@@ -36,82 +23,40 @@ def run_simulate(arguments: argparse.Namespace) -> int:
 
     Raises `UnusableInputError` where some of the input cannot be used, once the rest has been scheduled without it.
     """
-    world = complete(
-        load(arguments.paths), arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names
-    )
-    world = msgspec.structs.replace(
-        world, topology_args=topology_args_of(arguments), gpu=arguments.gpu, eviction=eviction_of(arguments)
-    )
-    if world.problems and not world.objects:
-        raise UnusableInputError(*world.problems)
-    listener = _listener(world, arguments.explain, arguments.namespace)
-    with _trace(arguments.trace) as trace:
-        watchers = [watcher for watcher in (listener, trace) if watcher is not None]
-        whose = Whose.EVERYBODYS if arguments.all_pods else Whose.OURS
-        nodes = Nodes.LAUNCHED if arguments.launch else Nodes.PLANNED
-        simulation = simulate(
-            world, whose, watchers, arguments.features, nodes, arguments.profile, seconds=simulated_seconds(arguments)
-        )
-    result = result_of(simulation)
-    blocks = [*simulation_blocks(simulation), *ignored_blocks(world, simulation.cluster)]
-    if volumes := simulation.volumes:
-        result["volumes"] = msgspec.to_builtins(volumes)
-    if gangs := simulation.gangs:
-        result["podGroups"] = gangs
-    if simulation.choices:
-        result["victimSearches"] = msgspec.to_builtins(simulation.choices)
-    is_stuck = bool(simulation.pending)
-    if arguments.without_node:
-        before = cluster_of(world, whose, arguments.features, arguments.profile)
-        found = what_if(before, arguments.without_node, world.now)
-        result["withoutNodes"] = what_if_in_plain_values(found)
-        blocks += what_if_blocks(found, before)
-        is_stuck |= not found.is_possible
-    if listener is not None:
-        explanation = listener.in_the_end(simulation)
-        result["explanation"] = explanation_as_json(explanation)
-        blocks += explanation_blocks(explanation)
-    emit(result, blocks, arguments.output, sys.stdout)
-    if world.problems:
-        raise UnusableInputError(*world.problems)
-    mention_ignored(world)
+    loaded = load(arguments.paths)
+    if loaded.problems and not loaded.manifests:
+        raise UnusableInputError(*each_once(loaded.problems))
+    from dra_simulator.simulation_output import print_simulation  # noqa: PLC0415  see above
+
+    is_stuck = print_simulation(loaded, arguments)
     return SAYS_NO if arguments.fail_on_pending and is_stuck else DONE
 
 
 def run_check(arguments: argparse.Namespace) -> int:
     """Print what is wrong or suspicious in the input. Raises `UnusableInputError` where some of it cannot be read."""
-    world = complete(
-        load(arguments.paths), arguments.namespace, kept=Kept.EVERYTHING, scheduler_names=arguments.scheduler_names
-    )
+    loaded = load(arguments.paths)
+    if loaded.problems and not loaded.manifests:
+        problems = each_once(loaded.problems)
+        warnings = {Finding.of_problem(one, Severity.WARNING) for one in loaded.warnings}
+        _print(sorted({*map(Finding.of_problem, problems), *warnings}), problems, arguments.output)
+    from dra_simulator.check.everything import check  # noqa: PLC0415  see above
+    from dra_simulator.complete import Kept, complete, strictly  # noqa: PLC0415  see above
+    from dra_simulator.ignored_input import left_out_blocks, mention_ignored  # noqa: PLC0415  see above
+
+    world = complete(loaded, arguments.namespace, kept=Kept.EVERYTHING, scheduler_names=arguments.scheduler_names)
+    world = strictly(world) if is_strict(arguments) else world
     findings = check(msgspec.structs.replace(world, gpu=arguments.gpu), arguments.features)
-    plain = [msgspec.to_builtins(finding) for finding in findings]
-    # Problems are on standard error anyway, and nobody wants to read them twice.
-    blocks = findings_blocks(findings, set(map(Finding.of_problem, world.problems)))
-    emit(plain, blocks, arguments.output, sys.stdout)
-    if world.problems:
-        raise UnusableInputError(*world.problems)
-    mention_ignored(world)
+    _print(findings, world.problems, arguments.output, () if world.problems else left_out_blocks(world))
+    mention_ignored(msgspec.structs.replace(world, warnings=()))
     return SAYS_NO if any(finding.severity is Severity.ERROR for finding in findings) else DONE
 
 
-def _listener(world: World, name: str | None, namespace: str) -> Listener | None:
-    if name is None:
-        return None
-    try:
-        return Listener(pod_called(name, world.of(Pod), namespace, "--explain"), world.eviction)
-    except UnusableInputError as error:
-        # The pod may be missing because it cannot be read.
-        raise UnusableInputError(*world.problems, *error.problems) from error
-
-
-@contextmanager
-def _trace(file: str | None) -> Iterator[Trace | None]:
-    if file is None:
-        yield None
-        return
-    try:
-        with Path(file).open("w", encoding="utf-8", errors="backslashreplace") as stream:
-            yield Trace(stream)
-    except OSError as error:
-        message = f"expected a file that can be written: {error.strerror}"
-        raise UnusableInputError(InputProblem("--trace", file, "-", message)) from error
+def _print(
+    findings: Sequence[Finding], problems: Sequence[InputProblem], wanted: str | None, notes: Sequence[Block] = ()
+) -> None:
+    """Print the findings, and raise `UnusableInputError` if there are problems."""
+    # Problems are on standard error anyway, and nobody wants to read them twice.
+    blocks = findings_blocks(findings, set(map(Finding.of_problem, problems)))
+    emit([msgspec.to_builtins(finding) for finding in findings], [*blocks, *notes], wanted, sys.stdout)
+    if problems:
+        raise UnusableInputError(*problems)

@@ -128,10 +128,15 @@ def _holds(rule: str, value: Json) -> bool:
 
 
 @cache
-def _program(rule: str) -> celpy.Runner:
+def _environment() -> celpy.Environment:
     # Its parser logs each rule at a level that people see.
     logging.getLogger("celpy").setLevel(logging.ERROR)
-    environment = celpy.Environment()
+    return celpy.Environment()
+
+
+@cache
+def _program(rule: str) -> celpy.Runner:
+    environment = _environment()
     return environment.program(environment.compile(rule), functions={"find": _find})
 
 

@@ -13,6 +13,9 @@ def add_eviction_flags(command: argparse.ArgumentParser) -> None:
     """Add the operator's settings for victims."""
     command.add_argument("--no-evict", action="store_true", help="look for no victims, as DRA_EVICTION=off")
     command.add_argument(
+        "--no-brake", action="store_true", help="evict a job however often it was before, as DRA_EVICTION_BRAKE=false"
+    )
+    command.add_argument(
         "--prefer",
         choices=[one.value for one in Prefer],
         default=DEFAULT_EVICTION.prefer.value,
@@ -45,7 +48,12 @@ def add_duration(command: argparse.ArgumentParser) -> None:
 def eviction_of(arguments: argparse.Namespace) -> EvictionSettings:
     """Return the settings that the flags give."""
     mode = EvictionMode.OFF if arguments.no_evict else EvictionMode.ON
-    return EvictionSettings(mode=mode, prefer=Prefer(arguments.prefer), budgets=BudgetPolicy(arguments.budgets))
+    return EvictionSettings(
+        mode=mode,
+        prefer=Prefer(arguments.prefer),
+        budgets=BudgetPolicy(arguments.budgets),
+        brake=not arguments.no_brake,
+    )
 
 
 def simulated_seconds(arguments: argparse.Namespace) -> float | None:

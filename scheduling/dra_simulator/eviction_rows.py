@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.membership import GroupSource
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.victim_search import Victims
@@ -40,10 +41,10 @@ def choice_of(cluster: Cluster, found: Victims) -> VictimChoice:
     """Return the result of a search in plain values."""
     return VictimChoice(
         job=job_title(cluster, found.assignments[0].pod),
-        pods=tuple(sorted(str(one.pod.key) for one in found.assignments)),
+        pods=tuple(sorted(str(one.pod.key) for one in found.assignments if not is_stand_in(one.pod))),
         nodes=tuple(sorted({one.node for one in found.assignments})),
         reason=found.reason,
-        victims=tuple(sorted(str(one.pod.key) for one in found.pods if not one.is_leaving)),
+        victims=tuple(sorted(one.title for one in found.pods if not one.is_leaving)),
         spared=dict(sorted(found.spared.items())),
     )
 

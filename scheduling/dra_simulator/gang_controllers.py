@@ -8,15 +8,18 @@ from msgspec.structs import replace
 from dra_scheduling.grouping.gang_shapes import RAY_HEAD
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs import owner_kinds as kinds
+from dra_scheduling.jobs.families import jobset, leader_worker_set
+from dra_scheduling.jobs.families.ray import REPLICA_NAME
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.wire import read_as, write_value
 from dra_simulator.identity import uid_of
-from dra_simulator.workloads import WorkloadPodTemplate
+from dra_simulator.workloads import WorkloadPodTemplate, count_in
 
 Raw = Mapping[str, Any]
+JOB_KEY = "jobset.sigs.k8s.io/job-key"
 
 
 def is_custom_workload(raw: Raw) -> bool:
@@ -50,19 +53,38 @@ class GangController:
             self._create(version, "RayCluster", name, template.holders[1])
             uid = uid_of("RayCluster", meta.namespace, name)
             meta = replace(meta, owner_references=(OwnerReference(version, "RayCluster", name, uid, controller=True),))
-        return replace(pod, metadata=replace(meta, labels={**meta.labels, **labels}))
+        pod = replace(pod, metadata=replace(meta, labels={**meta.labels, **labels}))
+        return self._kept_apart(pod, template)
+
+    def _kept_apart(self, pod: Pod, template: WorkloadPodTemplate) -> Pod:
+        """Return the pod with the label and the affinity of an exclusive topology, if its workload has one."""
+        notes, labels = _annotations(self._raw), pod.metadata.labels
+        if kinds.JOB_INDEX in labels:
+            notes = {**notes, **_annotations(template.holders[1].get("template"))}
+            level = None if jobset.NODE_SELECTOR_STRATEGY in notes else notes.get(jobset.EXCLUSIVE_TOPOLOGY)
+            key, group = JOB_KEY, f"{template.role}-{labels[kinds.JOB_INDEX]}"
+        else:
+            level = notes.get(leader_worker_set.EXCLUSIVE_TOPOLOGY) if kinds.LWS_GROUP in labels else None
+            key, group = leader_worker_set.GROUP_KEY, labels.get(kinds.LWS_GROUP, "")
+        if not level or not isinstance(level, str):
+            return pod
+        value = uid_of(self._owner.uid, group)
+        spec = replace(pod.spec, affinity=leader_worker_set.exclusively(pod.spec.affinity, key, value, level))
+        return replace(pod, metadata=replace(pod.metadata, labels={**labels, key: value}), spec=spec)
 
     def _labels(self, template: WorkloadPodTemplate, index: int) -> dict[str, str]:
         holders = template.holders
         match self._owner.kind:
             case "JobSet" if holders[1:]:
-                return {kinds.JOB_INDEX: str(index * _count(holders[1], "replicas") // template.count)}
+                return {kinds.JOB_INDEX: str(index * _at_least_one(holders[1], "replicas") // template.count)}
             case "LeaderWorkerSet":
                 group, worker = divmod(index, _per_replica(template))
                 has_leader = "leaderTemplate" in holders[-1] and ".workerTemplate." in template.path
                 return {kinds.LWS_GROUP: str(group), kinds.LWS_WORKER: str(worker + has_leader)}
             case "RayCluster" | "RayJob" | "RayService" if holders[1:]:
-                return {kinds.RAY_GROUP: template.role or RAY_HEAD}
+                hosts = _at_least_one(holders[-1], "numOfHosts")
+                replica = {REPLICA_NAME: f"{template.role}-{index // hosts}"} if hosts > 1 else {}
+                return {kinds.RAY_GROUP: template.role or RAY_HEAD, **replica}
             case "PodCliqueSet" if holders[1:]:
                 return self._in_pod_gang(template, index)
             case _ if "ReplicaSpecs." in template.path:
@@ -76,7 +98,7 @@ class GangController:
         replica, within = divmod(index, _per_replica(template))
         gang = prefix = f"{self._owner.name}-{replica}"
         if (scaling := _scaling_group(whole, template.role)) is not None:
-            copy, base = within // _count(clique, "replicas"), _count(scaling, "minAvailable")
+            copy, base = within // _at_least_one(clique, "replicas"), _at_least_one(scaling, "minAvailable")
             prefix = f"{gang}-{scaling.get('name')}-{copy}"
             gang = gang if copy < base else f"{gang}-{scaling.get('name')}-{copy - base}"
         name = f"{prefix}-{template.role}"
@@ -84,7 +106,7 @@ class GangController:
         groups = self._create("scheduler.grove.io/v1alpha1", "PodGang", gang, spec)["spec"]["podgroups"]
         entry = {
             "name": name,
-            "minReplicas": _count(clique, "minAvailable" if "minAvailable" in clique else "replicas"),
+            "minReplicas": _at_least_one(clique, "minAvailable" if "minAvailable" in clique else "replicas"),
         }
         if entry not in groups:
             groups.append(entry)
@@ -96,13 +118,20 @@ class GangController:
         return self.created.setdefault(name, {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec})
 
 
-def _count(holder: Raw, field: str) -> int:
-    value = holder.get(field)
-    return max(value, 1) if isinstance(value, int) else 1
+def _annotations(holder: object) -> Raw:
+    match holder:
+        case {"metadata": {"annotations": dict(notes)}}:
+            return notes
+        case _:
+            return {}
+
+
+def _at_least_one(holder: Raw, field: str) -> int:
+    return max(count_in(holder, field, 1), 1)
 
 
 def _per_replica(template: WorkloadPodTemplate) -> int:
-    return max(template.count // _count(template.holders[0], "replicas"), 1)
+    return max(template.count // _at_least_one(template.holders[0], "replicas"), 1)
 
 
 def _scaling_group(whole: Raw, clique: str) -> Raw | None:

@@ -8,18 +8,22 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES, KIND_OF, REGISTRY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
+from dra_simulator.kind_words import means
 from dra_simulator.load import Manifest
+from dra_simulator.near_names import near_keys
 from dra_simulator.problems import InputProblem, UnusableInputError
 
 CLUSTER_SCOPED = frozenset(kind.name for kind in REGISTRY if not kind.is_namespaced)
 NAME_SPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "dra-scheduler.dev")
 # Longer than the server's, which tries again where a name is taken: here, no name depends on the others.
 SUFFIX_LENGTH = 10
+SHOWN = 5
 T = TypeVar("T", bound=KubernetesObject)
 
 
@@ -82,15 +86,17 @@ def owned_by(owner: KubernetesObject) -> OwnerReference:
 
 
 def pod_called(name: str, pods: Iterable[Pod], namespace: str, source: str) -> Pod:
-    """Return what people call `NAME` or `NAMESPACE/NAME`, in this namespace unless they say otherwise.
+    """Return what people call `NAME`, `pod/NAME` or `NAMESPACE/NAME`, in this namespace unless they say otherwise.
 
-    Raises `UnusableInputError`, with the pods of that name in other namespaces. `source` is who asks.
+    Raises `UnusableInputError`, with the pods of that or a similar name. `source` is who asks.
     """
     own, _, bare = name.rpartition("/")
     key = ObjectKey(own or namespace, bare)
     found = {pod.key: pod for pod in pods}
+    if key not in found and means(own, "Pod"):
+        key = ObjectKey(namespace, bare)
     if key in found:
         return found[key]
-    others = ", ".join(sorted(str(other) for other in found if other.name == bare))
+    others = in_short([str(one) for one in near_keys(key, found)], SHOWN)
     message = f"expected a pod that is there, as NAME or NAMESPACE/NAME{f', such as {others}' if others else ''}"
     raise UnusableInputError(InputProblem(source, f"Pod {key}", "-", message))

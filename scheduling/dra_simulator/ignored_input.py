@@ -13,7 +13,8 @@ SHOWN = 3
 
 
 def mention_ignored(world: World) -> None:
-    """Count the objects of unknown kinds on standard error."""
+    """Count the objects of unknown kinds on standard error, and tell what is suspicious in the text of files."""
+    sys.stderr.writelines(f"warning: {one}\n" for one in world.warnings)
     if world.ignored:
         kinds = ", ".join(f"{count} {kind}" for kind, count in world.ignored.items())
         sys.stderr.write(f"ignored {counted(sum(world.ignored.values()), 'object')} of unknown kinds: {kinds}\n")
@@ -24,10 +25,19 @@ def ignored_blocks(world: World, cluster: Cluster) -> list[Block]:
     blocks = other_schedulers(cluster)
     if fields := [f"{one.path} of {one.subject}" for one in world.unknown]:
         blocks.append(f"Ignored {counted(len(fields), 'unknown field')} (see dra check): {in_short(fields, SHOWN)}")
+    blocks += left_out_blocks(world)
     named = {pod.spec.priority_class_name for pod in world.of(Pod) if not pod.spec.priority}
     if missing := sorted(named - {"", *cluster.jobs.priority_classes, *BUILT_IN_PRIORITIES}):
         blocks.append(f"PriorityClasses that are not in the input count as priority 0: {in_short(missing, SHOWN)}")
     return blocks
+
+
+def left_out_blocks(world: World) -> list[Block]:
+    """Return a line about the required fields that the input lacks, if there are any."""
+    if not (fields := [f"{one.path} of {one.object}" for one in world.left_out]):
+        return []
+    missing = counted(len(fields), "missing field")
+    return [f"Warning: the API server requires {missing} (see --validate strict): {in_short(fields, SHOWN)}"]
 
 
 def other_schedulers(cluster: Cluster) -> list[Block]:

@@ -1,7 +1,6 @@
 """Files, folders and standard input to manifests: what was found, and what cannot be used."""
 
 import os
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
@@ -9,12 +8,15 @@ from pathlib import Path
 import msgspec
 
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.formats import format_problems
+from dra_simulator.documents import DUMPED_AT as DUMPED_AT  # noqa: PLC0414  exported
 from dra_simulator.documents import BrokenTextError, documents
+from dra_simulator.file_text import STANDARD_INPUT as STANDARD_INPUT  # noqa: PLC0414  exported
+from dra_simulator.file_text import text_of
 from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.unrendered import is_kustomization, not_applied, unrendered_folder
 
-STANDARD_INPUT = "-"
-DUMPED_AT = "dra-scheduler.dev/dumped-at"
-"""An annotation of lists of objects: when they were read from their cluster (RFC 3339)."""
+MOST_WARNINGS = 20
 EXPECTED_TIME = "expected a time such as 2026-02-03T04:05:06Z (RFC 3339)"
 SUFFIXES = frozenset({".yaml", ".yml", ".json"})
 
@@ -31,12 +33,14 @@ class Loaded(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that was found. `others` counts documents of folders that are no Kubernetes objects at all.
 
     `now` is the time of the latest dump among them (RFC 3339, UTC), empty where none says when it was made.
+    `warnings` are about text that kubectl reads, too, but hardly as it was meant.
     """
 
     manifests: tuple[Manifest, ...] = ()
     problems: tuple[InputProblem, ...] = ()
     others: int = 0
     now: str = ""
+    warnings: tuple[InputProblem, ...] = ()
 
 
 class _Found(Enum):
@@ -51,12 +55,14 @@ def load(paths: Sequence[str]) -> Loaded:
 
     Nothing is raised for what is wrong with the input: a problem of one file says nothing about the next.
     """
-    found = [item for path in paths for item in _everything_in(path)]
+    warnings: list[InputProblem] = []
+    found = [item for path in paths for item in _everything_in(path, warnings)]
     return Loaded(
         manifests=tuple(item for item in found if isinstance(item, Manifest)),
         problems=tuple(item for item in found if isinstance(item, InputProblem)),
         others=found.count(None),
         now=max((item for item in found if isinstance(item, str)), default=""),
+        warnings=tuple(warnings),
     )
 
 
@@ -66,15 +72,22 @@ def moment_of(value: object) -> str:
     return time_of(seconds) if seconds else ""
 
 
-def _everything_in(path: str) -> Iterator[Manifest | InputProblem | str | None]:
+def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[Manifest | InputProblem | str | None]:
     """Yield objects, problems, times of dumps, and None for a document that is no object and that nobody meant."""
     is_empty = True
-    for file, found in _files(path):
+    found = _Found.IN_FOLDER if path != STANDARD_INPUT and os.path.isdir(path) else _Found.BY_NAME  # noqa: PTH112  never raises
+    for file in _files(path) if found is _Found.IN_FOLDER else (path,):
+        if isinstance(file, InputProblem):
+            is_empty = False
+            yield file
+            continue
         try:
-            for place, document in _documents_of(file):
+            for place, document in _documents_of(file, warnings):
                 is_empty = False
                 if found is _Found.IN_FOLDER and _is_something_else(document):
                     yield None
+                elif found is _Found.BY_NAME and is_kustomization(file, document):
+                    yield not_applied(file)
                 else:
                     yield from _contents(file, place, document)
         except UnusableInputError as error:
@@ -85,40 +98,35 @@ def _everything_in(path: str) -> Iterator[Manifest | InputProblem | str | None]:
         yield InputProblem(file=path, object="input", path="-", message="expected at least one object, as YAML or JSON")
 
 
-def _files(path: str) -> Iterator[tuple[str, _Found]]:
-    if path == STANDARD_INPUT or not Path(path).is_dir():
-        yield path, _Found.BY_NAME
-        return
+def _files(path: str) -> Iterator[str | InputProblem]:
     for folder, folders, names in os.walk(path):
+        if (problem := unrendered_folder(folder, {*folders, *names}, path)) is not None:
+            folders.clear()
+            yield problem
+            continue
         folders[:] = sorted(name for name in folders if not name.startswith("."))
         for name in sorted(names):
             if Path(name).suffix in SUFFIXES and not name.startswith("."):
-                yield str(Path(folder) / name), _Found.IN_FOLDER
+                yield str(Path(folder) / name)
 
 
-def _documents_of(file: str) -> Iterator[tuple[str, object]]:
-    number = 0
+def _documents_of(file: str, warnings: list[InputProblem]) -> Iterator[tuple[str, object]]:
+    part, most = "file", len(warnings) + MOST_WARNINGS
+
+    def warn(place: str, message: str) -> None:
+        if len(warnings) < most:
+            warnings.append(InputProblem(file, part, place, message))
+
     try:
-        for number, document in enumerate(documents(_text(file)), start=1):
-            yield f"document {number}", document
+        text, part = text_of(file, warn), "document 1"
+        for following, document in enumerate(documents(text, warn), start=2):
+            yield part, document
+            part = f"document {following}"
     except BrokenTextError as error:
-        problem = InputProblem(file=file, object=f"document {number + 1}", path=error.place, message=error.message)
-        raise UnusableInputError(problem) from error
-
-
-def _text(file: str) -> str:
-    try:
-        content = sys.stdin.buffer.read() if file == STANDARD_INPUT else Path(file).read_bytes()
-        return content.decode("utf-8-sig")
-    except UnicodeDecodeError as error:
-        problem = InputProblem(file=file, object="file", path=f"byte {error.start}", message="expected text in UTF-8")
-        raise UnusableInputError(problem) from error
-    except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) else str(error)
-        problem = InputProblem(
-            file=file, object="file", path="-", message=f"expected a file that can be read: {reason}"
-        )
-        raise UnusableInputError(problem) from error
+        raise UnusableInputError(InputProblem(file, part, error.place, error.message)) from error
+    except MemoryError as error:
+        message = "expected a file that fits in the memory of this process"
+        raise UnusableInputError(InputProblem(file, part, "-", message)) from error
 
 
 def _is_something_else(document: object) -> bool:
@@ -143,7 +151,11 @@ def _objects(file: str, place: str, document: object) -> Iterator[Manifest | Inp
             file, place, "$", f"expected an object with apiVersion and kind, got {type(document).__name__}"
         )
         return
-    kind = document.get("kind")
+    kind, metadata = document.get("kind"), document.get("metadata")
+    notes = metadata.get("annotations") if isinstance(metadata, Mapping) else None
+    if too_new := list(format_problems(notes) if isinstance(notes, Mapping) else ()):
+        yield from (InputProblem(file, f"{place}, {kind}", *one) for one in too_new)
+        return
     if not (isinstance(kind, str) and kind.endswith("List") and "items" in document and "spec" not in document):
         yield Manifest(file=file, raw=document, place=place)
         return

@@ -1,8 +1,7 @@
 """`dra nodeclaims`: shows the NodeClaims of a cluster or of files, and changes nothing."""
 
 import argparse
-import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 import msgspec
 
@@ -10,12 +9,14 @@ from dra_scheduling.basics.reasons import Refusal, fold, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, NODE_POOL_LABEL
 from dra_scheduling.inventory import Nominee, nominees_of
+from dra_scheduling.jobs.stand_in_pods import STAND_IN
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.nodeclaims.conditions_and_steps import CONSOLIDATABLE, REGISTERED
 from dra_scheduling.provisioning.pending_pod import ask
 from dra_simulator.explain.explain_json import group_in_plain_values
+from dra_simulator.kind_words import bare_name
 from dra_simulator.launch.host_tables import SERVES, called, price_text, reasons_text, types_of
 from dra_simulator.launch.host_views import Surveyor, TypeGroup, grouped
 from dra_simulator.launch.nodeclaim_progress import (
@@ -24,9 +25,10 @@ from dra_simulator.launch.nodeclaim_progress import (
     nodeclaim_progress,
 )
 from dra_simulator.launch.simulated_provider import Catalogue
-from dra_simulator.live import objects_of
-from dra_simulator.output import Block, Table, emit
+from dra_simulator.listings import Listing, run_listing
+from dra_simulator.output import Block, Table, paragraph
 from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.snapshots import Snapshot
 
 DONE = 0
 HEADERS = ("NODECLAIM", "POOL", "TYPE", "ZONE", "NODE", "AGE", "PHASE", "WAITS FOR", "PODS")
@@ -43,37 +45,35 @@ class Fate(msgspec.Struct, frozen=True, kw_only=True):
 
 def run_nodeclaims(arguments: argparse.Namespace) -> int:
     """List NodeClaims, or tell all about one. Raises `UnusableInputError`."""
-    objects, now, problems = objects_of(arguments)
-    cluster = Cluster(features=arguments.features)
-    slices = NodeSlices()
-    for value in objects:
-        cluster.apply(value)
-        if isinstance(value, ResourceSlice):
-            slices.apply(value)
-    around = NodeClaimSurroundings(cluster, slices, now)
-    catalogue = Catalogue(cluster)
+    return run_listing(arguments, _listing)
+
+
+def _listing(snapshot: Snapshot) -> Listing:
+    arguments, cluster = snapshot.arguments, snapshot.cluster
+    slices = NodeSlices(arguments.features)
+    for value in snapshot.of(ResourceSlice):
+        slices.apply(value)
+    around, catalogue = NodeClaimSurroundings(cluster, slices, snapshot.now), Catalogue(cluster)
     if arguments.name is None:
-        every = (claim for _, claim in sorted(cluster.inventory.claims.items()))
-        claims = [claim for claim in every if _concerns(claim, arguments.namespace)]
-        found = [_progress_of(claim, catalogue, around) for claim in claims]
-        emit(msgspec.to_builtins(found), _list_blocks(found), arguments.output, sys.stdout)
-    else:
-        claim = _called(arguments.name, cluster, problems)
-        one = _progress_of(claim, catalogue, around)
-        fates = tuple(_fate(cluster, claim, nominee, now) for nominee in nominees_of(claim))
-        plain = {**msgspec.to_builtins(one), "fits": [_fate_in_plain_values(claim, fate) for fate in fates]}
-        emit(plain, _one_blocks(claim, one, fates), arguments.output, sys.stdout)
-    if problems:
-        raise UnusableInputError(*problems)
-    return DONE
+        found = {
+            name: _progress_of(claim, catalogue, around)
+            for name, claim in sorted(cluster.inventory.claims.items())
+            if _concerns(claim, arguments.namespace) and arguments.selector.matches(claim.metadata.labels)
+        }
+        return Listing(msgspec.to_builtins(found), lambda names: [_table([found[name] for name in names])])
+    claim = _called(bare_name(arguments.name, "NodeClaim"), cluster)
+    one = _progress_of(claim, catalogue, around)
+    fates = tuple(_fate(cluster, claim, nominee, snapshot.now) for nominee in nominees_of(claim))
+    plain = {**msgspec.to_builtins(one), "fits": [_fate_in_plain_values(claim, fate) for fate in fates]}
+    return Listing({one.node_claim: plain}, lambda _: _one_blocks(claim, one, fates), is_single=True)
 
 
-def _called(name: str, cluster: Cluster, problems: Iterable[InputProblem]) -> NodeClaim:
+def _called(name: str, cluster: Cluster) -> NodeClaim:
     claim = cluster.inventory.claims.get(name)
     if claim is None:
         names = ", ".join(sorted(cluster.inventory.claims)) or "there is none"
         problem = InputProblem("nodeclaims", f"NodeClaim {name}", "-", f"expected a NodeClaim that is there: {names}")
-        raise UnusableInputError(*problems, problem)
+        raise UnusableInputError(problem)
     return claim
 
 
@@ -90,6 +90,8 @@ def _progress_of(claim: NodeClaim, catalogue: Catalogue, around: NodeClaimSurrou
 def _fate(cluster: Cluster, claim: NodeClaim, nominee: Nominee, now: str) -> Fate:
     name = str(nominee.key)
     pod = cluster.pod(nominee.key)
+    if nominee.uid.startswith(STAND_IN):
+        return Fate(pod=name, message="its controller creates it after the leader of its group")
     if pod is None or pod.metadata.uid != nominee.uid:
         return Fate(pod=name, message="the pod is not there any more")
     if not cluster.is_pending(pod):
@@ -104,16 +106,17 @@ def _fate(cluster: Cluster, claim: NodeClaim, nominee: Nominee, now: str) -> Fat
     return Fate(pod=name, groups=grouped(views))
 
 
-def _list_blocks(found: Sequence[NodeClaimProgress]) -> list[Block]:
-    rows = tuple(_row(one) for one in found)
-    return [Table(headers=HEADERS, rows=rows, style="cyan")] if rows else ["none"]
+def _table(found: Sequence[NodeClaimProgress]) -> Table:
+    return Table(
+        headers=(*HEADERS, "MISSING DRIVERS", "DISRUPTION"), rows=tuple(map(_row, found)), style="cyan", wide=2
+    )
 
 
 def _row(one: NodeClaimProgress) -> tuple[str, ...]:
     pods = in_short(one.pods, MOST_PODS)
     type_ = one.instance_type or (f"one of {one.instance_types}" if one.instance_types else "any")
     cells = (one.node_claim, one.node_pool, type_, one.zone, one.node, one.age, one.phase, _waits(one), pods)
-    return tuple(cell or "-" for cell in cells)
+    return tuple(cell or "-" for cell in (*cells, ", ".join(one.missing_drivers), "; ".join(one.disruption)))
 
 
 def _waits(one: NodeClaimProgress) -> str:
@@ -129,8 +132,8 @@ def _one_blocks(claim: NodeClaim, one: NodeClaimProgress, fates: Sequence[Fate])
     lines = [f"pod {fate.pod}: {fate.message}" for fate in fates if fate.message]
     headers = ("POD", "INSTANCE TYPES", "PRICE/H", "LISTED", "REASON")
     rows = tuple(row for fate in fates for row in _fate_rows(claim, fate))
-    blocks: list[Block] = [*_list_blocks([one]), Table(headers=headers, rows=rows)]
-    return [*blocks, "\n".join(lines)] if lines else blocks
+    blocks: list[Block] = [_table([one]), Table(headers=headers, rows=rows)]
+    return [*blocks, paragraph(lines)] if lines else blocks
 
 
 def _fate_rows(claim: NodeClaim, fate: Fate) -> Iterator[tuple[str, ...]]:

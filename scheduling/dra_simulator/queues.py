@@ -1,8 +1,7 @@
 """`dra queues`: shows the queues of a cluster or of files as a tree, and changes nothing."""
 
 import argparse
-import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import in_short
@@ -10,20 +9,30 @@ from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, figure
 from dra_scheduling.queues.queue_status import QueueFigures, figures_of, quantities
 from dra_scheduling.queues.queue_tree import ROOT, QueueTree
 from dra_scheduling.queues.resource_shares import past_usage
 from dra_simulator.ignored_input import other_schedulers
-from dra_simulator.live import objects_of
-from dra_simulator.output import Block, Table, emit
+from dra_simulator.kind_words import bare_name
+from dra_simulator.launch.nodeclaim_progress import age_text
+from dra_simulator.listings import Item, Listing, run_listing
+from dra_simulator.output import Block, Table, counted
 from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.snapshots import ReadScope, Snapshot
+from dra_simulator.waiting_line import WaitingJob, waiting_line
+from dra_simulator.written_state import written_figures
 from kube_cel.quantity import NANO_PER_UNIT
 
 DONE = 0
 HEADERS = ("QUEUE", "RESOURCE", "QUOTA", "LIMIT", "WEIGHT", "FAIR SHARE", "CHARGED", "REQUESTED")
+LINE_HEADERS = ("QUEUE", "POSITION", "WAITING", "PRIORITY", "AGE", "JOB")
 SHOWN_JOBS = 3
+SHOWN_IN_LINE = 10
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
+UNSEEN_QUEUES = "You may not list Queues. An administrator allows it by binding the ClusterRole dra-queue-reader."
+AS_WRITTEN = "Amounts are from the status of the Queues. Only the waiting jobs that you may see are shown."
 Jobs = dict[JobKey, list[Pod]]
 
 
@@ -36,20 +45,86 @@ class QueueReport(NamedTuple):
 
 def run_queues(arguments: argparse.Namespace) -> int:
     """List all queues, or one with its descendants. Raises `UnusableInputError`."""
-    objects, _, problems = objects_of(arguments)
-    cluster = Cluster(arguments.scheduler_names, arguments.features, gpu=arguments.gpu)
-    for value in objects:
-        cluster.apply(value)
-    report = queue_report(cluster, _labels(cluster, arguments.name, problems), arguments.namespace)
-    emit(
-        list(report.records),
-        [*(report.blocks or [NO_QUEUES]), *other_schedulers(cluster)],
-        arguments.output,
-        sys.stdout,
+    return run_listing(arguments, _listing, scope=ReadScope.PERMITTED)
+
+
+def _listing(snapshot: Snapshot) -> Listing:
+    arguments, cluster = snapshot.arguments, snapshot.cluster
+    if Queue in snapshot.unseen:
+        return _without_queues(snapshot)
+    labels = _labels(cluster, arguments.name and bare_name(arguments.name, "Queue"))
+    stored = {one.metadata.name: one.metadata for one in snapshot.of(Queue)}
+    if arguments.selector.terms:
+        # What is left is no tree.
+        labels = {name: name for name in labels if name in stored and arguments.selector.matches(stored[name].labels)}
+    lines: dict[str, list[WaitingJob]] = {name: [] for name in labels}
+    for one in waiting_line(cluster).values():
+        if one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
+            lines[one.job.queue].append(one._replace(position=0) if snapshot.is_partial else one)
+    waiting = {name: {one.job.key: one.pods for one in line} for name, line in lines.items()}
+    figures = {one.name: one for one in _figures(cluster, labels)} if labels else {}
+    statuses = {one.metadata.name: one.status for one in snapshot.of(Queue)} if snapshot.is_partial else {}
+    for name in figures.keys() & statuses.keys():
+        figures[name] = written_figures(cluster.queues, figures[name], statuses[name])
+    items = {
+        name: {
+            **_record(cluster.queues, one, waiting[name]),
+            "created": stored[name].creation_timestamp if name in stored else "",
+            "line": list(map(_line_record, lines[name])),
+        }
+        for name, one in figures.items()
+    }
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        ages = {name: age_text(str(items[name]["created"]), snapshot.now) or "-" for name in names}
+        most = None if arguments.output == "wide" else SHOWN_IN_LINE
+        rows = tuple(_line_row(one, snapshot.now) for name in names for one in lines[name][:most])
+        hidden = sum(len(lines[name]) for name in names) - len(rows)
+        return [
+            *_blocks(cluster.queues, [figures[name] for name in names], labels, waiting, ages),
+            Table(headers=LINE_HEADERS, rows=rows, wide=1),
+            *([f"{counted(hidden, 'more waiting job')} not shown (use -o wide)"] if hidden else []),
+        ]
+
+    notes = other_schedulers(cluster)
+    return Listing(
+        items,
+        blocks_of,
+        [*notes, *([AS_WRITTEN] if statuses else [])],
+        ["none" if cluster.queues else NO_QUEUES, *notes],
     )
-    if problems:
-        raise UnusableInputError(*problems)
-    return DONE
+
+
+def _without_queues(snapshot: Snapshot) -> Listing:
+    """Return the queues that waiting jobs name, with nothing but those jobs. Raises `UnusableInputError`."""
+    if Pod in snapshot.unseen:
+        raise UnusableInputError(InputProblem("cluster", "queues", "-", f"expected a list: {UNSEEN_QUEUES}"))
+    arguments = snapshot.arguments
+    wanted = arguments.name and bare_name(arguments.name, "Queue")
+    found = _waiting(snapshot.cluster, arguments.namespace)
+    waiting = {name: found[name] for name in sorted(found) if name == wanted or not wanted}
+    items = {name: {"name": name, "waiting": _waiting_records(jobs)} for name, jobs in waiting.items()}
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        rows = ((name, first_of(pods), str(key)) for name in names for key, pods in waiting[name].items())
+        return [Table(headers=("QUEUE", "WAITING", "JOB"), rows=tuple(rows))]
+
+    return Listing(items, blocks_of, [UNSEEN_QUEUES], ["No job waits.", UNSEEN_QUEUES])
+
+
+def _waiting_records(jobs: Jobs) -> list[Item]:
+    return [{"job": str(key), "pods": len(pods)} for key, pods in jobs.items()]
+
+
+def _line_record(one: WaitingJob) -> Item:
+    position, priority = (one.position, one.job.priority) if one.position else (None, None)
+    return {"position": position, "job": str(one.job.key), "priority": priority, "since": one.since}
+
+
+def _line_row(one: WaitingJob, now: str) -> tuple[str, ...]:
+    job, age = one.job, age_text(one.since, now) or "-"
+    position, priority = (str(one.position), str(job.priority)) if one.position else ("-", "-")
+    return job.queue, position, first_of(one.pods), priority, age, str(job.key)
 
 
 def queue_report(
@@ -58,10 +133,8 @@ def queue_report(
     """Return all queues, or those that `labels` has a title for, with the waiting jobs of one namespace or of all."""
     if not cluster.queues:
         return QueueReport()
-    labels, waiting = labels or _labels(cluster, None, ()), _waiting(cluster, namespace)
-    table = cluster.shares.current()
-    unlisted = unlisted_classes(cluster.charges.device_views(), cluster.classes)
-    shown = [figures_of(table, name, cluster.classes.classes, unlisted) for name in labels]
+    labels, waiting = labels or _labels(cluster, None), _waiting(cluster, namespace)
+    shown = _figures(cluster, labels)
     records = [_record(cluster.queues, one, waiting.get(one.name, {})) for one in shown]
     return QueueReport(records, _blocks(cluster.queues, shown, labels, waiting))
 
@@ -69,6 +142,12 @@ def queue_report(
 def first_of(pods: Sequence[Pod]) -> str:
     """Return the name of the first pod, with the number of the others."""
     return f"{pods[0].key} (+{len(pods) - 1})" if len(pods) > 1 else str(pods[0].key)
+
+
+def _figures(cluster: Cluster, names: Iterable[str]) -> list[QueueFigures]:
+    table = cluster.shares.current()
+    unlisted = unlisted_classes(cluster.charges.device_views(), cluster.classes)
+    return [figures_of(table, name, cluster.classes.classes, unlisted) for name in names]
 
 
 def _waiting(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
@@ -81,7 +160,7 @@ def _waiting(cluster: Cluster, namespace: str | None) -> dict[str, Jobs]:
     return found
 
 
-def _labels(cluster: Cluster, top: str | None, problems: Sequence[InputProblem]) -> dict[str, str]:
+def _labels(cluster: Cluster, top: str | None) -> dict[str, str]:
     """Return the queues to show, in order, each with its line of the tree. Missing ones that pods name come last."""
     tree = cluster.queues
     pods = cluster.placements.pods.values() if tree else ()
@@ -89,7 +168,7 @@ def _labels(cluster: Cluster, top: str | None, problems: Sequence[InputProblem])
     names = {*tree.objects, *(cluster.jobs.job_of(pod).queue for pod in ours)}
     if top is not None and top not in names:
         message = f"expected an existing Queue: {in_short(sorted(tree.objects), 10) or 'there is none'}"
-        raise UnusableInputError(*problems, InputProblem("queues", f"Queue {top}", "-", message))
+        raise UnusableInputError(InputProblem("queues", f"Queue {top}", "-", message))
     tops = [top] if top is not None else [*sorted(tree.children(ROOT)), *sorted(names - tree.attached.keys())]
     return dict(line for name in tops for line in ((name, name), *_branches(tree, name, "")))
 
@@ -126,16 +205,24 @@ def _record(tree: QueueTree, one: QueueFigures, jobs: Jobs) -> dict[str, object]
         "parent": tree.written_terms(one.name).parent,
         **{key: {name: str(value) for name, value in quantities(some).items()} for key, some in amounts.items()},
         "pastUsage": _usage(tree, one),
-        "waiting": [{"job": str(key), "pods": len(pods)} for key, pods in jobs.items()],
+        "waiting": _waiting_records(jobs),
         "problems": _problems(tree, one),
     }
 
 
 def _blocks(
-    tree: QueueTree, shown: Sequence[QueueFigures], labels: Mapping[str, str], waiting: Mapping[str, Jobs]
+    tree: QueueTree,
+    shown: Sequence[QueueFigures],
+    labels: Mapping[str, str],
+    waiting: Mapping[str, Jobs],
+    ages: Mapping[str, str] | None = None,
 ) -> list[Block]:
-    headers = (*HEADERS, *(["PAST USAGE"] if tree.usage else []), "WAITING")
-    rows = (row for one in shown for row in _rows(tree, one, labels[one.name], waiting.get(one.name, {})))
+    headers = (*HEADERS, *(["PAST USAGE"] if tree.usage else []), *(["AGE"] if ages else []), "WAITING")
+    rows = (
+        (*row[:-1], *(["" if number else ages[one.name]] if ages else []), row[-1])
+        for one in shown
+        for number, row in enumerate(_rows(tree, one, labels[one.name], waiting.get(one.name, {})))
+    )
     problems = ((one.name, text) for one in shown for text in _problems(tree, one))
     return [Table(headers=headers, rows=tuple(rows)), Table(headers=("QUEUE", "PROBLEM"), rows=tuple(problems))]
 

@@ -1,13 +1,17 @@
 """Simulations and stories as tables for people."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator
 
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
-from dra_simulator.check.findings import Finding, Severity
+from dra_scheduling.state.node_state import charge_of
+from dra_simulator.check.findings import findings_blocks as findings_blocks  # noqa: PLC0414  exported
+from dra_simulator.device_census import plugin_totals
 from dra_simulator.eviction_rows import evictions_table, spared_table
 from dra_simulator.gangs import gang_blocks
 from dra_simulator.launch.host_tables import claims_table
@@ -20,17 +24,20 @@ from dra_simulator.storage.claim_states import volumes_table
 
 def simulation_blocks(simulation: Simulation) -> list[Block]:
     """Return where pods go, which nodes are made for which others, which stay and why, and the figures."""
-    placed = tuple((str(item.pod.key), item.node, "  ".join(_devices(item))) for item in simulation.assignments)
+    placed = tuple(
+        (str(item.pod.key), item.node, "  ".join(_devices(item, simulation.cluster))) for item in simulation.assignments
+    )
     waiting = tuple(
         (str(one.pod.key), f"NodeClaim {one.node_claim}" if one.node_claim else f"pods to leave node {one.node}")
         for one in simulation.nominations
     )
     made = f"{counted(len(simulation.node_claims), 'NodeClaim')}, " if simulation.node_claims else ""
     evicted = f"{counted(len(simulation.evictions), 'eviction')}, " if simulation.evictions else ""
+    total, used = plugin_totals(simulation.cluster)
     figures = (
         f"{len(placed)} of {counted(len(placed) + len(waiting) + len(simulation.pending), 'pod')} placed, {evicted}"
         f"{counted(simulation.nodes, 'node')}, {made}"
-        f"{len(simulation.allocated)} of {counted(len(simulation.published), 'device')} allocated, "
+        f"{len(simulation.allocated) + used} of {counted(len(simulation.published) + total, 'device')} allocated, "
         f"{counted(simulation.steps, 'search step')}"
     )
     return [
@@ -55,17 +62,6 @@ def _pending_rows(simulation: Simulation) -> tuple[tuple[str, str], ...]:
     return tuple((first_of(some), message) for (_, message), some in pods.items())
 
 
-def findings_blocks(findings: Sequence[Finding], told: Collection[Finding] = ()) -> list[Block]:
-    """Return one line a finding, and how many there are; those that were `told` elsewhere are only counted."""
-    left = [item for item in findings if item not in told]
-    lines = (f"{item.severity}: {item.file}: {item.object}: {item.path}: {item.message}" for item in left)
-    errors = sum(item.severity is Severity.ERROR for item in findings)
-    text = "\n".join(lines)
-    unread = f" ({len(told)} for unusable input, listed on standard error)" if told else ""
-    figures = f"{counted(errors, 'error')}{unread}, {counted(len(findings) - errors, 'warning')}"
-    return [text, figures] if text else [figures]
-
-
 def _allocation_text(allocation: AllocationResult) -> str:
     """Return the devices of an allocation, those of one pool together: `driver/pool/device,device`.
 
@@ -77,10 +73,16 @@ def _allocation_text(allocation: AllocationResult) -> str:
     return " ".join(f"{pool}/{','.join(devices)}" for pool, devices in pools.items()) or "(no requests)"
 
 
-def _devices(assignment: Assignment) -> Iterator[str]:
+def _devices(assignment: Assignment, cluster: Cluster) -> Iterator[str]:
     for claim in assignment.claims:
         yield f"{claim.name}={_allocation_text(claim.allocation)}"
     extended = assignment.extended
     if extended is not None:
         names = sorted({mapping.resource_name for mapping in extended.container_mappings})
         yield f"{','.join(names)}={_allocation_text(extended.allocation)}"
+    node = cluster.nodes.get(assignment.node)
+    if node is not None:
+        amounts = charge_of(assignment.pod).amounts
+        yield from (
+            f"{name}={amounts[name]}" for name in sorted(node.offered & amounts.keys()) if is_explicit_name(name)
+        )

@@ -11,6 +11,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.fit.score_profiles import PACK
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -53,9 +54,9 @@ class Simulation(msgspec.Struct, frozen=True, kw_only=True):
     nominations: tuple[Nominated, ...] = ()
     pending: tuple[Left, ...]
     node_claims: tuple[NodeClaim, ...] = ()
-    evictions: tuple[PodEviction, ...]
-    choices: tuple[VictimChoice, ...]
-    start: float
+    evictions: tuple[PodEviction, ...] = ()
+    choices: tuple[VictimChoice, ...] = ()
+    start: float = 0.0
     """When it began, in seconds since 1970."""
     cluster: Cluster
     pods: int
@@ -115,7 +116,8 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
 def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = ()) -> Simulation:
     """Return what has come of a simulation so far. The `given` objects are counted even if they are gone."""
     outcomes = [outcome for _, outcome in sorted(played.outcomes.items())]
-    everything = (*given, *played.api.objects.values(), *played.cluster.placements.pods.values())
+    pods = (pod for pod in played.cluster.placements.pods.values() if not is_stand_in(pod))
+    everything = (*given, *played.api.objects.values(), *pods)
     evictions = (*played.evictions.done, *played.evictions.planned())
     held = played.cluster.ledger.held.values()
     return Simulation(

@@ -9,9 +9,10 @@ from collections.abc import Iterator, Mapping
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.wire.objects import InvalidObjectError
+from dra_simulator.input_limits import MOST_PODS
 
-MOST_PODS = 100_000
 # Their templates are for later or belong to another object of the input.
 NOT_NOW = frozenset(
     {
@@ -46,6 +47,12 @@ def pod_templates(raw: Mapping[str, object]) -> tuple[WorkloadPodTemplate, ...]:
     if (group, raw.get("kind")) in NOT_NOW or not isinstance(spec, Mapping):
         return ()
     return tuple(_below(spec, "$.spec", role=""))
+
+
+def count_in(holder: Mapping[str, object], field: str, default: int) -> int:
+    """Return a count of a workload's spec or status, or the default where it has none."""
+    value = holder.get(field)
+    return value if isinstance(value, int) else default
 
 
 def _below(value: Mapping[str, object], path: str, role: str) -> list[WorkloadPodTemplate]:
@@ -134,3 +141,6 @@ def _number(value: Mapping[str, object], key: str, path: str, default: int) -> i
     if not isinstance(number, int) or isinstance(number, bool) or not 0 <= number <= MOST_PODS:
         raise InvalidObjectError("", f"{path}.{key}", f"expected a whole number from 0 to {MOST_PODS}, got {number!r}")
     return number
+
+
+keep_old_names(__name__)

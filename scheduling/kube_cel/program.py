@@ -1,7 +1,9 @@
 """Compiled expressions over devices: selectors, and attributes that a request derives."""
 
+import re
 from collections.abc import Callable
 from functools import lru_cache
+from itertools import accumulate
 from typing import Generic, TypeVar
 
 from kube_cel.codegen import Ending, assemble
@@ -19,6 +21,11 @@ from kube_cel.validate import check_literals
 
 T = TypeVar("T")
 SCALARS = (BOOL, INT, STRING, VERSION, ANY)
+RECURSION_LIMIT = 250
+"""Of cel-go's parser, which counts the parentheses that leave no trace in our tree."""
+_TEXT_OR_COMMENT = re.compile(
+    r"""(?s)//[^\n]*|[rR]("{3}|'{3}|["']).*?\1|("{3}|'{3}|["'])(?:\\.|[^\\])*?\2""",
+)
 
 
 class Expression(Generic[T]):
@@ -154,7 +161,14 @@ def admission_problem(expression: str) -> str | None:
         program = compile_selector(expression)
     except CompileError as problem:
         return str(problem)
+    if _bracket_depth(expression) >= RECURSION_LIMIT:
+        return f"expression recursion limit exceeded: {RECURSION_LIMIT}"
     if program.cost <= COST_LIMIT:
         return None
     factor = f"{program.cost / COST_LIMIT:.1f} times" if program.cost < COST_LIMIT * 100 else "more than 100 times"
     return f"too complex, exceeds the cost limit of {COST_LIMIT} {factor}"
+
+
+def _bracket_depth(expression: str) -> int:
+    steps = (1 if one in "([{" else -1 for one in _TEXT_OR_COMMENT.sub("", expression) if one in "([{)]}")
+    return max(accumulate(steps), default=0)

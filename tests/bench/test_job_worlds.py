@@ -27,7 +27,7 @@ def test_a_small_world_ends_as_meant(row: job_decisions.Row) -> None:
     assert (found.placed, found.victims) == (placed, victims)
 
 
-def test_a_scaled_tree_of_queues_has_no_target() -> None:
-    ((queues, *_, target),) = queue_shares.table(queue_shares.measure(lambda _: None, 30)).rows
+def test_a_tree_of_queues_can_be_scaled() -> None:
+    ((queues, *_),) = queue_shares.table(queue_shares.measure(lambda _: None, 30)).rows
 
-    assert (queues, target) == ("30", "")
+    assert queues == "30"

@@ -1,13 +1,16 @@
 import argparse
+import re
+from pathlib import Path
 
 import pytest
 
 from dra_bench import binds, newnodes, page
-from dra_bench.__main__ import SECTIONS, names
+from dra_bench.__main__ import ON_PAGE, names
 from dra_bench.binds import Binds
 from dra_bench.clock import Took, milliseconds
 from dra_bench.gate import requests_in
 from dra_bench.load import writes_in
+from dra_bench.machine import this_machine
 from dra_bench.processes import Cost
 from dra_bench.report import Table
 from dra_bench.upstream import Theirs
@@ -54,11 +57,23 @@ def test_a_page_without_a_place_for_the_results_is_refused() -> None:
         page.put(PAGE, "decisions", "new\n")
 
 
-def test_the_page_of_the_project_has_a_place_for_every_section() -> None:
-    text = page.PAGE.read_text()
+def test_the_page_of_the_project_has_a_place_for_what_a_run_measures_and_for_nothing_else() -> None:
+    marks = re.findall(r"<!-- /(\S+) -->", page.PAGE.read_text())
 
-    for section in SECTIONS:
-        assert page.put(text, section, "new\n") != text
+    assert sorted(marks) == sorted((page.MACHINE, *ON_PAGE))
+
+
+def test_a_whole_run_names_its_commit_once_and_leaves_no_older_figures(tmp_path: Path) -> None:
+    path, machine = tmp_path / "page.md", this_machine()
+    path.write_text(f"<!-- machine -->\n2026-01-01, commit 0ab; 2 cores\n<!-- /machine -->\n{PAGE}")
+    assert (page.is_of("0ab", path), page.is_of(machine.commit, path)) == (True, False)
+
+    page.begin(machine, ("binds", "start-up"), path)
+    page.write("start-up", "new\n", path)
+
+    text = path.read_text()
+    assert page.is_of(machine.commit, path)
+    assert [text.count(part) for part in ("commit 0ab;", "\nold\n", "\nnew\n", page.NOT_MEASURED)] == [0, 0, 1, 1]
 
 
 def test_a_table_reads_as_markdown() -> None:

@@ -7,12 +7,12 @@ from string import ascii_lowercase
 import pytest
 from msgspec.structs import replace
 
-from dra_binding.faults import TRANSIENT_FAULTS, Fault, FaultRule
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, special
 from dra_scheduling.model.bindrequests import FAILED, PREPARED, SUCCEEDED, BindGang, BindRequest, GroupClaims
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
 
 BINDING = "create pods/binding"
 CRASHES = (Fault.CRASH_BEFORE, Fault.CRASH_AFTER)

@@ -6,7 +6,12 @@ from dra_binder.plan import Bound
 from dra_binding.world import GENERATED, NAMESPACE, NODE, POD, World, allocation, device
 from dra_builders.values import allocated, claim, pod, request
 from dra_scheduling.model.bindrequests import SUCCEEDED
-from dra_scheduling.model.claims import CLAIM_FINALIZER, EXTENDED_CLAIM_ANNOTATION, MAX_CONSUMERS_PER_CLAIM
+from dra_scheduling.model.claims import (
+    CLAIM_FINALIZER,
+    EXTENDED_CLAIM_ANNOTATION,
+    MAX_CONSUMERS_PER_CLAIM,
+    ResourceClaim,
+)
 from dra_scheduling.model.pods import Pod
 
 
@@ -92,11 +97,10 @@ async def test_every_claim_has_its_finalizer_before_it_is_allocated(world: World
 
     await world.run(value)
 
-    for change in world.server.changes:
-        status = getattr(change.value, "status", None)
-        if getattr(status, "allocation", None) is not None:
-            assert change.value is not None
-            assert CLAIM_FINALIZER in change.value.metadata.finalizers
+    claims = [change.value for change in world.server.changes if isinstance(change.value, ResourceClaim)]
+    with_devices = [one.metadata for one in claims if one.status.allocation is not None]
+    assert {one.name for one in with_devices} == {GENERATED, world.special_claims()[0].metadata.name}
+    assert all(CLAIM_FINALIZER in one.finalizers for one in with_devices)
 
 
 async def test_two_pods_share_a_claim_and_no_entry_is_lost(world: World) -> None:

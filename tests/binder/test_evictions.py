@@ -5,12 +5,12 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from dra_binding.faults import TRANSIENT_FAULTS, Fault, FaultRule
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, NODE
 from dra_scheduling.model.bindrequests import FAILED, PENDING, RECLAIM, BindGang, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
+from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
 
 DRY_RUN, EVICTION, STATUS = "dry-run pods/eviction", "create pods/eviction", "patch bindrequests/status"
 

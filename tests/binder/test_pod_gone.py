@@ -6,13 +6,13 @@ import pytest
 from dra_binder.binder import Failed
 from dra_binder.plan import Bound
 from dra_binder.stops import Gone
-from dra_binding.faults import Fault, FaultRule
 from dra_binding.world import GENERATED, LOG, NODE, POD, World, allocation, bind_request, device
 from dra_builders.values import claim, pod, request
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
+from dra_simulator.testing.faults import Fault, FaultRule
 
 # Special claim, its status, finalizer and status of the template claim, pod status.
 WRITES_BEFORE_BINDING = range(1, 6)
@@ -217,3 +217,20 @@ async def test_a_start_undoes_reservations_that_no_bind_request_speaks_for() -> 
 
     assert world.held() == []
     assert world.consumers("shared") == []
+
+
+@pytest.mark.parametrize("has_uid", [True, False])
+async def test_a_request_that_names_no_pod_fails_and_leaves_the_claims_of_its_owner_alone(has_uid: bool) -> None:  # noqa: FBT001
+    world = World()
+    good = world.add_both_kinds()
+    await world.run(good)
+    held = world.held()
+    spec = msgspec.structs.replace(good.spec, pod_name="typo", pod_uid=good.pod_uid if has_uid else "")
+    bad = world.server.put(BindRequest(msgspec.structs.replace(good.metadata, name="typo", uid=""), spec))
+
+    await world.run(bad)
+
+    status = world.request(bad).status
+    assert status.phase == "Failed"
+    assert f"names pod default/typo, which does not exist; its owner is pod {POD}" in status.reason
+    assert (world.held(), world.consumers(GENERATED)) == (held, [POD])

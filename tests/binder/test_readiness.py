@@ -18,13 +18,13 @@ from dra_binding.drivers import (
     prepared,
     say,
 )
-from dra_binding.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
 from dra_binding.world import NODE, POD, World, allocation, bind_request, device
 from dra_builders.values import claim, pod, request, reserved_for
 from dra_scheduling.model.bindrequests import FAILED, PENDING, SUCCEEDED, BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
+from dra_simulator.testing.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
 
 TIMEOUT = 600.0
 CLAIM = "prepared"

@@ -11,8 +11,6 @@ import yaml
 
 from dra_binder.plan import Plan, make_plan, special_claim
 from dra_binder.ports import BindRequests, Claims, Pods
-from dra_binding.fake_ports import InMemoryBindRequests, InMemoryClaims, InMemoryPods
-from dra_binding.server import InMemoryServer
 from dra_binding.world import NODE, SPECIAL_REQUEST, allocation, bind_request, special
 from dra_builders.values import pod, reserved_for
 from dra_controlplane.client import ApiClient
@@ -30,6 +28,8 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as, write
+from dra_simulator.testing.fake_ports import InMemoryBindRequests, InMemoryClaims, InMemoryPods
+from dra_simulator.testing.server import InMemoryServer
 
 CRD = Path(__file__).parents[2] / "crds" / "scheduling.run.ai_bindrequests.yaml"
 GONE = 404

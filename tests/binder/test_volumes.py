@@ -9,8 +9,6 @@ import yaml
 from dra_binder.evictions import Evicted
 from dra_binder.plan import Bound
 from dra_binding.drivers import BROKEN, add_waiting, attach_later, later, say
-from dra_binding.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
-from dra_binding.server import Stored
 from dra_binding.world import NAMESPACE, NODE, POD, World, device
 from dra_builders.storage_manifests import csi_volume, mounts, volume_claim
 from dra_builders.values import claim, node, request
@@ -20,6 +18,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import BIND_COMPLETED, PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import read_as, write
+from dra_simulator.testing.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
+from dra_simulator.testing.server import Stored
 
 CASES = yaml.safe_load(Path(__file__).with_name("volumes.yaml").read_text())
 OBJECTS: dict[str, tuple[type[Stored], ObjectKey]] = {

@@ -9,7 +9,7 @@ pending:
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
-metadata: {name: gpu.example.com}
+metadata: {name: gpu.example.com, uid: stored-anyway}
 spec:
   selectors: [{cel: {expression: 'device.driver == "gpu.example.com"'}}]
   extendedResourceName: cpu

@@ -13,7 +13,7 @@ spec:
 ---
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
-metadata: {name: thief}
+metadata: {name: thief, uid: stored-anyway}
 spec:
   selectors: [{cel: {expression: 'device.driver == "gpu.example.com"'}}]
   extendedResourceName: deviceclass.resource.kubernetes.io/other

@@ -38,7 +38,7 @@ spec:
 ---
 apiVersion: resource.k8s.io/v1
 kind: ResourceClaim
-metadata: {name: broken}
+metadata: {name: broken, uid: stored-anyway}
 spec:
   devices:
     requests:

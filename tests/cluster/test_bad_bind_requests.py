@@ -184,3 +184,18 @@ def test_a_pod_that_would_run_without_its_gpu_is_not_bound(
     world.mirror.until(lambda: [reason for reason in failures(world) if text in reason], f"a failure with {text!r}")
     scheduler.resume()
     assert "nodeName" not in world.api.get(PODS, "victim", namespace=world.namespace)["spec"]
+
+
+def test_a_bind_request_that_names_no_pod_fails_and_its_owner_keeps_its_device(world: World) -> None:
+    node = world.gpu_node("n1", 1)
+    world.gpu_claim("held", world.gpu_class())
+    uid = world.pod("holder", from_claim("gpu", "held"))["metadata"]["uid"]
+    world.ended("holder")
+    request = bind_request("typo", node)
+    request["metadata"]["ownerReferences"] = [{"apiVersion": "v1", "kind": "Pod", "name": "holder", "uid": uid}]
+
+    world.create(request)
+
+    assert "/typo, which does not exist; its owner is pod holder" in world.failed("typo")["status"]["reason"]
+    world.mirror.catch_up(world.namespace)
+    assert consumers(world.claim("held")) == ["holder"]

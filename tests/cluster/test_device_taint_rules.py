@@ -6,7 +6,7 @@ from aiohttp import web
 from dra_builders.manifests import from_claim, from_template
 from dra_cluster.apart import Apart
 from dra_cluster.faults import Exchange, Match, answer
-from dra_cluster.operators import BY_KOPF, BY_PROGRAM, RunningOperator
+from dra_cluster.operators import BY_KOPF, BY_PROGRAM, LOOKING_OFTEN, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, Json
@@ -159,7 +159,7 @@ def test_rules_are_read_in_the_version_that_there_is(apart: Apart, site: World, 
 @pytest.mark.controlplane
 def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Apart) -> None:
     discovery = Match(method="GET", path=f"{GROUP}/v1(beta2)?$")
-    operator = apart.operator("upgraded")
+    operator = apart.operator("upgraded", LOOKING_OFTEN)
     with apart.proxy.disturbed(discovery, without_rules):
         wait_until(lambda: not operator.is_running, "the process to miss the rules", seconds=180)
         assert f"new: none; gone: {RULES}" in operator.log_tail(most=10_000_000)

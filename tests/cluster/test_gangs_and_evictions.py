@@ -6,6 +6,7 @@ import re
 import subprocess
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import nullcontext
 from itertools import groupby
 from pathlib import Path
 
@@ -13,6 +14,7 @@ import pytest
 import yaml
 
 from dra_builders import manifests
+from dra_builders.large_promises import large_promise
 from dra_cluster import admission
 from dra_cluster.apart import GROUP_GATES, Apart, group_api, set_apart
 from dra_cluster.faults import Decisive, Hold, Match, answer, passing
@@ -22,11 +24,17 @@ from dra_cluster.operators import BY_PROGRAM, READY_SECONDS, RunningOperator, ru
 from dra_cluster.stage import BUDGETS
 from dra_cluster.witness import Witness, leftovers, phase_of
 from dra_cluster.world import World, consumers, devices
-from dra_controlplane.client import Json, path_of
+from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_oracle.answers import unpacked
+from dra_scheduling.disruption.pod_budgets import PodBudgets
+from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.evictions import PodDisruptionBudget
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import read_as, write
+from dra_simulator.budget_status import status_of
 
 pytestmark = pytest.mark.controlplane
 
@@ -34,6 +42,7 @@ RELEASE_0_1_0 = "7817166"
 BEST_EFFORT_ACCESS = Path(__file__).parents[2] / "manifests/overlays/best-effort-budgets/access.yaml"
 BINDING = Match(method="POST", path="/binding$")
 EVICTION = Match(method="POST", path="/eviction$")
+RECORDS = "dra-scheduler.dev/v1alpha1/evictionrecords"
 DECISION = Match(method="POST", path="/bindrequests$")
 
 
@@ -297,6 +306,180 @@ def test_a_victim_that_an_admission_policy_protects_is_named_and_passed_over(wor
         wait_until(lambda: terminating(world) == ["x"], "the other victim")
 
 
+BUDGET_SPECS = {
+    "spare": {"minAvailable": 1},
+    "met": {"minAvailable": 2},
+    "broken": {"minAvailable": 3},
+    "always": {"minAvailable": 3, "unhealthyPodEvictionPolicy": "AlwaysAllow"},
+    "zero": {"minAvailable": 0},
+    "unmanaged": {"maxUnavailable": 1},
+    "twice": {"minAvailable": 0},
+}
+POD_STATES = {"ready": "Running", "ready2": "Running", "unready": "Running", "pending": "Pending", "done": "Failed"}
+
+
+def test_budgets_are_counted_and_applied_as_the_server_does(world: World) -> None:
+    for app, (state, phase) in ((app, item) for app in BUDGET_SPECS for item in POD_STATES.items()):
+        pod = manifests.pod(f"{app}-{state}", nodeName=world.named("n1"), schedulerName="other")
+        world.create(pod | {"metadata": {**pod["metadata"], "labels": {"app": app}}})
+        ready = {"type": "Ready", "status": str(state.startswith("ready"))}
+        world.patch_status(PODS, f"{app}-{state}", {"phase": phase, "conditions": [ready]})
+    for name, spec in {**BUDGET_SPECS, "twice.again": {"minAvailable": 1}}.items():
+        selector = {"selector": {"matchLabels": {"app": name.partition(".")[0]}}}
+        body = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": name}}
+        world.api.apply(body | {"spec": spec | selector}, namespace=world.namespace)
+    pods = [read_as(Pod, one) for one in world.api.items(PODS, namespace=world.namespace)]
+
+    def counted() -> list[PodDisruptionBudget]:
+        found = [read_as(PodDisruptionBudget, one) for one in world.api.items(BUDGETS, namespace=world.namespace)]
+        return found if all(one.status == status_of(one, pods) for one in found) else []
+
+    def is_refused(pod: Pod) -> bool:
+        body = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod.key.name}}
+        path = path_of(PODS, pod.key.name, namespace=world.namespace, subresource="eviction")
+        try:
+            world.api.request("POST", f"{path}?dryRun=All", body)
+        except ApiError:
+            return True
+        return False
+
+    ours = PodBudgets({one.key: one for one in wait_until(counted, "the controller to count as the simulator does")})
+
+    refused = [pod.key.name for pod in pods if is_refused(pod)]
+    assert [pod.key.name for pod in pods if ours.refusals([pod])] == refused
+    assert {"met-ready", "broken-unready", "twice-unready"} <= set(refused)
+    assert {"met-unready", "always-unready", "twice-pending"}.isdisjoint(refused)
+
+
+def limit_claims(world: World, hard: int, used: int) -> None:
+    """Creates the quota or changes it. This control plane has no controller that would count."""
+    key = "count/resourceclaims.resource.k8s.io"
+    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {key: hard}}}
+    world.api.apply(quota, namespace=world.namespace)
+    world.patch_status("v1/resourcequotas", "q", {"hard": {key: hard}, "used": {key: used}})
+
+    def is_full() -> bool:
+        claim = manifests.claim("probe", manifests.request("gpu", "any"))
+        try:
+            world.api.request("POST", f"{path_of(CLAIMS, namespace=world.namespace)}?dryRun=All", claim)
+        except ApiError as error:
+            return "exceeded quota" in error.message
+        return False
+
+    if used >= hard:
+        wait_until(is_full, "admission to see the quota")
+
+
+def add_plain_victim(world: World) -> None:
+    """Lets the pod x, which has no claim, hold a host port."""
+    world.create(with_port(manifests.pod("x", terminationGracePeriodSeconds=600)))
+    world.bound("x")
+
+
+def with_port(pod: Json) -> Json:
+    pod["spec"]["containers"][0]["ports"] = [{"containerPort": 80, "hostPort": 80}]
+    return pod
+
+
+@pytest.mark.parametrize(("names", "text"), [("a", "exceeded quota"), ("ab", "it takes 2 of count/resourceclaims")])
+def test_nobody_is_evicted_for_claims_that_a_quota_refuses(world: World, names: str, text: str) -> None:
+    add_plain_victim(world)
+    limit_claims(world, hard=len(names), used=1)
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "gang"}}
+    world.create(group | {"spec": {"minMember": len(names), "priorityClassName": "high"}})
+    for name in names:
+        pod = manifests.pod(name, limits={world.resource: 1}, priorityClassName="high")
+        pod["metadata"]["annotations"] = {"pod-group-name": "gang"}
+        world.create(with_port(pod) if name == "a" else pod)
+
+    assert text in world.failed("a")["status"]["reason"]
+    assert terminating(world) == []
+
+    limit_claims(world, hard=len(names) + 1, used=1)
+    wait_until(lambda: terminating(world) == ["x"], "the eviction")
+
+
+def test_a_full_quota_does_not_protect_the_victims_that_fill_it(world: World) -> None:
+    add_victims(world, grace=600)
+    limit_claims(world, hard=3, used=3)
+
+    add_preemptor(world)
+
+    wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
+
+
+def test_nobody_is_evicted_for_a_pod_whose_binding_is_refused(world: World) -> None:
+    add_victims(world, grace=600)
+    with admission.refused(world, "a", "Binding"):
+        add_preemptor(world)
+
+        assert admission.REASON in world.failed("a")["status"]["reason"]
+        assert terminating(world) == []
+
+
+def test_a_half_evicted_gang_is_finished_although_its_preemptor_and_all_processes_are_gone(
+    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator
+) -> None:
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "low"}}
+    world.create(group | {"spec": {"minMember": 2, "stalenessGracePeriod": "1h"}})
+    for name in "xy":
+        pod = manifests.pod(name, limits={world.resource: 1}, terminationGracePeriodSeconds=600)
+        world.create(pod | {"metadata": {**pod["metadata"], "annotations": {"pod-group-name": "low"}}})
+    assert_bound(world, "xy")
+    hold = Hold()
+    apart.proxy.disturb(EVICTION, hold.after())
+    add_preemptor(world)
+    hold.reached()
+    wait_until(lambda: world.api.items(RECORDS, namespace=world.namespace), "the record")
+    binder.kill()
+    scheduler.kill()
+    hold.drop()
+    world.remove(PODS, "a")
+    world.remove(BIND_REQUESTS, "a")
+    assert terminating(world) == ["x"]
+
+    scheduler.run()
+
+    world.told("y", "StaleGangEvicted", "has begun")
+    assert terminating(world) == ["x", "y"]
+
+
+def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World, scheduler: RunningOperator) -> None:
+    def counted() -> int:
+        records = world.api.items(RECORDS, namespace=world.namespace)
+        return sum(len(one["spec"].get("evictions", ())) for one in records)
+
+    def preempt_x() -> None:
+        world.pod("x", limits={world.resource: 2}, terminationGracePeriodSeconds=0)
+        world.bound("x")
+        add_preemptor(world)
+
+    for times in (1, 2, 3):
+        preempt_x()
+        world.bound("a")
+        wait_until(lambda times=times: counted() == times, "the eviction to be counted")
+        world.remove(PODS, "a")
+        if times == 2:
+            scheduler.kill()
+            scheduler.run()
+    preempt_x()
+
+    world.pending("a", "evicted too often")
+    world.told("x", "EvictionBrake", "is spared until")
+    assert scheduler.metric("dra_scheduler_eviction_brakes_total") == 1
+    world.remove(RECORDS, world.api.items(RECORDS, namespace=world.namespace)[0]["metadata"]["name"])
+    world.bound("a")
+
+
+@pytest.mark.parametrize("crd", ["ours", "KAI's"])
+def test_a_promise_with_4000_victims_is_stored_whole(apart: Apart, world: World, crd: str) -> None:
+    request = large_promise(4_000, world.namespace)
+    with kai_schema(apart.api, "BindRequest") if crd != "ours" else nullcontext():
+        stored = world.api.create(write(request))
+
+    assert read_as(BindRequest, stored).spec.promise == request.spec.promise
+
+
 def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Apart, world: World) -> None:
     add_victims(world)
     hold = Hold()
@@ -345,6 +528,8 @@ class BinderWrite(Decisive):
     """Every write of the binder that changes something."""
 
     def fits(self, method: str, path: str, body: bytes) -> bool:
+        if "dryRun" in path:
+            return False
         is_binders = re.search(r"/resourceclaims|/binding$|/eviction$|/bindrequests/./status", path)
         return super().fits(method, path, body) and bool(is_binders or b"extendedResourceClaimStatus" in body)
 

@@ -302,3 +302,18 @@ def test_a_composite_group_starts_whole_and_each_child_has_its_own_claim(site: W
     assert condition(site, "Scheduled", leaves)["type"] == "PodGroupInitiallyScheduled"
     users = (user for one in site.api.items(CLAIMS, namespace=site.namespace) for user in one["status"]["reservedFor"])
     assert sorted((one["resource"], one["name"]) for one in users) == [("podgroups", "a"), ("podgroups", "b")]
+
+
+def test_the_status_of_a_group_of_5000_subgroups_is_written(site: World) -> None:
+    site.node("n")
+    parts = {f"segment-{number}": {"min": 1} for number in range(5_000)}
+    site.create(pod_group("large", {"minGroups": 2, "subgroups": parts}) | {"metadata": {"name": "large"}})
+
+    for name in ("segment-7", "segment-4999"):
+        site.create(manifests.pod(name) | {"metadata": {"name": name, **member_of(f"large/{name}")}})
+
+    wait_bound(site, 2)
+    assert condition(site, "Scheduled")["status"] == "True"
+    # The server compares these on every write of the status.
+    assert json.dumps(groups(site)[0]["metadata"]["managedFields"]).count('"f:') < 100
+    site.remove(GROUPS, "large")

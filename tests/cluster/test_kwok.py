@@ -4,10 +4,8 @@ import pytest
 
 from dra_builders import manifests
 from dra_cluster.kwok import Kwok
-from dra_cluster.machines import NODE_CLAIMS
 from dra_cluster.mirror import PODS
-from dra_cluster.world import NODES
-from dra_controlplane.client import Json
+from dra_cluster.world import NODES, World
 
 NOT_PUBLISHED = "DRADriverPoolsNotPublished"
 UNKNOWN, TRUE, FALSE = "Unknown", "True", "False"
@@ -207,12 +205,25 @@ def test_fifty_node_claims_at_once_become_nodes(kwok: Kwok) -> None:
     kwok.machines.instance_type(count=130)
     names = {kwok.claim(f"n{number}") for number in range(50)}
 
-    def is_ready(claim: Json) -> bool:
-        conditions = (claim.get("status") or {}).get("conditions") or ()
-        return any(one["type"] == "Ready" and one["status"] == TRUE for one in conditions)
-
-    def ready() -> set[str]:
-        return {one["metadata"]["name"] for one in kwok.api.items(NODE_CLAIMS) if is_ready(one)}
-
-    kwok.machines.world.mirror.until(lambda: names <= ready(), "fifty nodes", seconds=180)
+    for name in names:
+        kwok.machines.until(name, "Ready", TRUE)
     assert names <= {one["metadata"]["name"] for one in kwok.api.items(NODES)}
+
+
+def test_a_driver_may_have_capitals_in_its_name(world: World, kwok: Kwok) -> None:
+    kwok.driver = world.driver = world.driver.replace("gpu", "GPU")
+    kwok.machines.instance_type()
+    name = kwok.claim("n")
+    kwok.machines.until(name, "DevicesAsPromised", TRUE)
+    configured = manifests.device_class(world.named("card"), f"device.driver == '{world.driver}'")
+    configured["spec"]["config"] = [{"opaque": {"driver": world.driver, "parameters": {"a": 1}}}]
+    configured["spec"]["extendedResourceName"] = world.resource
+    world.create(configured)
+    world.gpu_claim("card", world.named("card"))
+
+    world.pod(
+        "both", manifests.from_claim("gpu", "card"), limits={world.resource: 1}, tolerations=[{"operator": "Exists"}]
+    )
+
+    assert world.bound("both") == name
+    world.remove(PODS, "both")

@@ -24,12 +24,15 @@ def test_sixteen_pods_that_need_a_node_each_get_sixteen(scene: Scene) -> None:
 
 
 def test_sixteen_pods_that_need_half_a_node_get_eight(scene: Scene) -> None:
-    scene.open_pool()
+    # No node is ready before every pod is nominated: a pod that finds one with room is bound without a nomination.
+    scene.open_pool(faults={"unpublished": "*"})
     scene.machine("big", scene.group("gpu", 8))
     scene.world.create(manifests.template("half", scene.wants("gpu", 4)))
     names = [f"p{number}" for number in range(16)]
     for name in names:
         scene.world.pod(name, from_template("devices", "half"))
+    for claim in {scene.claim_of(name)["metadata"]["name"] for name in names}:
+        scene.mend(claim, "unpublished")
 
     assert sorted(Counter(scene.runs(*names)).values()) == [2] * 8
     assert [len(nominated(claim)) for claim in scene.claims()] == [2] * 8

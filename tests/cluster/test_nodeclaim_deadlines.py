@@ -4,9 +4,10 @@ import pytest
 
 from dra_builders import manifests
 from dra_cluster.faults import Hold, Match
-from dra_cluster.machines import DRIVERS_TAINT, TYPES, Machines
+from dra_cluster.machines import DRIVERS_TAINT, NODE_CLAIMS, TYPE_LABEL, TYPES, Machines
 from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.proxy import Proxy
+from dra_controlplane.client import path_of
 
 FAILURE_WRITES = {
     "give it up": Match(method="PATCH", path=r"/nodeclaims/n-[^/]+/status", body='"DRADriverPoolsTimeout"'),
@@ -102,3 +103,23 @@ def test_beside_karpenter_only_the_startup_taint_is_ours(
 
     assert machines.get(name) == before
     assert machines.taints(name) == ["karpenter.sh/unregistered"]
+
+
+def test_a_launch_that_outlasts_the_time_of_its_type_backs_its_offering_off_and_tells_the_pod(
+    machines: Machines, nodeclaims: RunningOperator
+) -> None:
+    machines.instance_type(launchTimeout="1s")
+    name, pod = machines.claim("n"), machines.world.named("pod")
+    labels = {TYPE_LABEL: machines.type, "topology.kubernetes.io/zone": "a", "karpenter.sh/capacity-type": "on-demand"}
+    pending = {"type": "Launched", "status": "Unknown", "reason": "NoHost", "message": "all are in use"}
+    status = {"conditions": [{**pending, "lastTransitionTime": "2026-01-01T00:00:00Z"}]}
+    machines.api.patch(path_of(NODE_CLAIMS, name, subresource="status"), {"status": status})
+    nominated = {"dra-scheduler.dev/nominated-pods": f'["{machines.world.namespace}/{pod}/uid"]'}
+    machines.api.patch(path_of(NODE_CLAIMS, name), {"metadata": {"labels": labels, "annotations": nominated}})
+
+    machines.gone(name)
+
+    machines.world.told(pod, "LaunchTimeout", "NoHost: all are in use")
+    status = machines.api.get(TYPES, machines.type)["status"]
+    assert status["launchFailedOfferings"] == [{"zone": "a", "capacityType": "on-demand"}]
+    assert status["launchFailureMessage"].endswith("within 1 s: NoHost: all are in use")

@@ -1,13 +1,11 @@
-"""Gangs and victims whose pods the real ReplicaSet and StatefulSet controllers replace, and the policy for tenants."""
+"""Gangs and victims whose pods the real ReplicaSet and StatefulSet controllers replace."""
 
+import json
 from collections.abc import Iterator
-from itertools import count
-from pathlib import Path
 
 import pytest
-import yaml
 
-from dra_builders import manifests
+from dra_builders import gpu_worlds, manifests
 from dra_builders.shorthand import merged
 from dra_cluster.apart import Apart
 from dra_cluster.faults import Hold, Match, passing
@@ -15,13 +13,13 @@ from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import Witness, leftovers
 from dra_cluster.world import REMOVED_FIRST, World
-from dra_controlplane.client import ApiError, Json, path_of
-from dra_controlplane.waiting import wait_until
+from dra_controlplane.client import path_of
+from dra_scheduling.cycle.replay import replay
+from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
 
 EVICTION = Match(method="POST", path="/eviction$")
-TENANTS = Path(__file__).parents[2] / "docs/tenants.md"
 KINDS = ("ReplicaSet", "StatefulSet")
 
 
@@ -47,9 +45,10 @@ def world(apart: Apart, site: World, operator: RunningOperator) -> Iterator[Worl
     assert witness.violations(site.driver) == []
 
 
-def add_workload(world: World, kind: str, name: str, pods: int, minimum: int, **spec: object) -> None:
+def add_workload(world: World, kind: str, name: str, pods: int, minimum: int, queue: str = "", **spec: object) -> None:
     body = manifests.workload(kind, name, pods, resourceClaims=[manifests.from_template("gpu", "gpus")], **spec)
     body["metadata"]["annotations"] = {"kai.scheduler/batch-min-member": str(minimum)}
+    body["metadata"]["labels"] = {"kai.scheduler/queue": queue} if queue else {}
     if kind == "StatefulSet":
         body["spec"]["podManagementPolicy"] = "Parallel"
     world.create(body)
@@ -102,24 +101,50 @@ def test_an_evicted_gang_comes_back_only_as_a_whole(apart: Apart, world: World, 
     wait_bound(world, "vvv")
 
 
-def test_the_documented_policy_keeps_a_tenant_in_its_queue(site: World) -> None:
-    def refusal(body: Json, **labels: str) -> str:
-        try:
-            site.api.apply(merged(body, {"metadata": {"labels": labels}}), namespace=site.namespace)
-        except ApiError as error:
-            return str(error)
-        return ""
+def test_a_recorded_reclaim_by_a_gang_replays(apart, world, operator, tmp_path):
+    operator.kill()
+    recorded = apart.operators.add(
+        "recorded", roles="scheduler,binder,podgroups", account="dra-scheduler", record=str(tmp_path)
+    )
+    recorded.run()
+    try:
+        for name, quota in (("v", 0), ("p", 3)):
+            quotas = json.dumps(
+                [{"name": "card", "deviceClasses": [f"{world.named('gpu')}.example.com"], "quota": quota}]
+            )
+            metadata = {"name": name, "annotations": {DEVICE_QUOTAS_ANNOTATION: quotas}}
+            recorded.wait_seen(world.create(gpu_worlds.queue(name, {}) | {"metadata": metadata}))
+        add_workload(world, "StatefulSet", "v", 3, 3, queue="v")
+        wait_bound(world, "vvv")
+        add_workload(world, "ReplicaSet", "p", 2, 2, queue="p")
+        wait_bound(world, "pp")
+        wait_pending(world, 3, "does not fit")
+    finally:
+        recorded.kill()
+        operator.run()
 
-    for one in yaml.safe_load_all(TENANTS.read_text().split("```")[1].removeprefix("yaml")):
-        site.api.apply(one)
-    site.label_namespace(**{"example.com/queue": "own"})
-    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "g"}}
-    probes = (manifests.workload("ReplicaSet", f"probe-{number}", 0) for number in count())
-    wait_until(lambda: "may not use" in refusal(next(probes), project="other"), "the policy to apply")
+    (recording,) = tmp_path.iterdir()
+    assert replay(recording.read_bytes().splitlines(keepends=True)).divergence is None
+    assert b'"reason":"Reclaim"' in recording.read_bytes()
 
-    assert "may not use" in refusal(group | {"spec": {"queue": "other"}})
-    assert not refusal(group | {"spec": {"queue": "own"}})
-    assert "cannot be changed" in refusal(group | {"spec": {"queue": "own", "preemptibility": "non-preemptible"}})
-    assert not refusal(manifests.pod("p"))
-    assert not refusal(manifests.pod("p"), app="web")
-    assert "cannot be changed" in refusal(manifests.pod("p"), priorityClassName="inference")
+
+def test_pods_keep_the_former_queue_of_their_owner_across_a_restart(world: World, operator: RunningOperator) -> None:
+    spec = {"resources": {"gpu": {"quota": 0, "limit": -1}, "cpu": {"quota": 0, "limit": 200}}}
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "kept"}, "spec": spec}
+    operator.wait_seen(world.create(queue))
+    labelled = {"metadata": {"labels": {"kai.scheduler/queue": "kept"}}}
+    containers = [manifests.container("main", limits={"cpu": "100m"})]
+    for name, claims in (("device", [manifests.from_template("gpu", "gpus")]), ("plain", [])):
+        workload = manifests.workload("ReplicaSet", name, 1, containers=containers, resourceClaims=claims)
+        world.create(merged(workload, labelled))
+    wait_bound(world, "dp")
+
+    owner = path_of(REMOVED_FIRST["ReplicaSet"], "device", namespace=world.namespace)
+    world.api.patch(owner, {"metadata": {"labels": {"kai.scheduler/queue": None}}})
+    operator.kill()
+    operator.run()
+    world.create(merged(manifests.pod("next", containers=containers), labelled))
+
+    wait_pending(world, 1, "queue kept would exceed its cpu limit")
+    pods = [one for one in world.mirror.items(PODS, world.namespace) if one["spec"].get("nodeName")]
+    assert [one["metadata"]["annotations"]["dra-scheduler.dev/queue"] for one in pods] == ["kept", "kept"]

@@ -1,4 +1,4 @@
-"""Both documented ways to run the operator, with kubectl. `pytest -s` shows the documented figures."""
+"""The operator in the pods of the chart, and under `kopf run`. `pytest -s` shows size, start-up time and memory."""
 
 import os
 import re
@@ -10,22 +10,26 @@ import yaml
 
 from dra_cluster.mirror import EVENTS
 from dra_cluster.operators import BY_KOPF, RunningOperator
-from dra_controlplane.installation import OPERATOR_NAMESPACE, SAMPLES
+from dra_controlplane.installation import OPERATOR_NAMESPACE, SAMPLES, await_crds
+from dra_manifests.administrator import Administrator
 from dra_node import image
 from dra_node.cluster import RealCluster
 from dra_node.containers import with_probe
 from dra_node.deployed import DEPLOYMENTS, TIMEOUT, DeployedOperator, PodStream
 from dra_node.fixtures import Clusters
+from dra_node.node import PATIENCE
 from dra_node.programs import say
 from dra_node.scenario import Steps
+
+VALUES = "tests/e2e/values.yaml"
+IN_NAMESPACE = f"--namespace={OPERATOR_NAMESPACE}"
 
 
 @contextmanager
 def new_cluster(clusters: Clusters, *nodes: str) -> Iterator[tuple[RealCluster, Steps]]:
-    """A cluster with a GPU driver on each node, and the CRDs."""
+    """A cluster with a GPU driver on each node."""
     clusters.discard()
     with RealCluster(nodes) as cluster:
-        cluster.kubectl("apply", "--server-side", "-f", "crds/")
         steps = Steps(cluster)
         steps.step_start([f"{node}/gpu" for node in nodes])
         try:
@@ -60,7 +64,8 @@ def test_the_deployments_keep_binding_pods_through_a_rolling_update_and_a_drain(
         cluster.start("kube-scheduler")
         operator = DeployedOperator(cluster)
         # A replica has no kubeconfig and no DNS: only its projected token and the address of the Service.
-        cluster.kubectl("apply", "-k", "tests/e2e/overlay")
+        admin = Administrator(cluster.plane)
+        admin.run(f"helm install dra-scheduler manifests/chart {IN_NAMESPACE} --create-namespace -f {VALUES}")
         operator.kubectl("wait", "--for=condition=Available", "deployment", "--all", TIMEOUT)
         # Every later leader has to keep the pods of the stream off these devices.
         holder = {"containers": [{"name": "main", "resources": {"limits": {"example.com/gpu": 5}}}]}
@@ -71,7 +76,9 @@ def test_the_deployments_keep_binding_pods_through_a_rolling_update_and_a_drain(
             expect_working(cluster, steps, stream)
 
             old = operator.replicas().keys()
-            operator.kubectl("rollout", "restart", "deployment")
+            admin.run(
+                f"helm upgrade dra-scheduler manifests/chart {IN_NAMESPACE} -f {VALUES} --set pod.labels.step=second"
+            )
             expect_working(cluster, steps, stream)
             assert old.isdisjoint(operator.replicas())
 
@@ -84,6 +91,8 @@ def test_the_deployments_keep_binding_pods_through_a_rolling_update_and_a_drain(
 
         cluster.clear(steps.namespace)
         assert cluster.violations(steps.namespace) == []
+        admin.run(f"helm uninstall dra-scheduler {IN_NAMESPACE}")
+        cluster.mirror.until(lambda: not operator.replicas(), "the replicas to end", seconds=PATIENCE)
 
 
 def runnable_sample(name: str, folder: Path) -> str:
@@ -97,6 +106,8 @@ def runnable_sample(name: str, folder: Path) -> str:
 
 def test_kopf_run_schedules_the_samples_of_the_readme(clusters: Clusters, tmp_path: Path) -> None:
     with new_cluster(clusters, "node-1") as (cluster, steps):
+        cluster.kubectl("apply", "--server-side", "-f", "crds/")
+        await_crds(cluster.plane.client())
         command = [word for word in BY_KOPF if word != "--standalone"]
         kopf = RunningOperator(
             "kopf", kubeconfig=cluster.plane.kubeconfig, folder=tmp_path, settings={}, command=command

@@ -26,7 +26,7 @@ def view(written: dict[str, Any]) -> DeviceView:
     )
 
 
-def attribute(value: Any) -> AttributeValue:  # noqa: ANN401  whatever YAML holds
+def attribute(value: Any) -> AttributeValue:
     match value:
         case {"version": text}:
             return Version.parse(text)

@@ -109,8 +109,9 @@ def test_deep_nesting_is_refused_and_harms_nothing(deep: str) -> None:
     assert "nested too deeply" in refusal(deep).problem
 
 
-def test_parentheses_alone_are_no_nesting() -> None:
-    assert admission_problem("(" * 2000 + "true" + ")" * 2000) is None
+def test_parentheses_count_against_the_limit_of_the_api_server() -> None:
+    assert admission_problem("(" * 249 + "true" + ")" * 249) is None
+    assert admission_problem("(" * 250 + "true" + ")" * 250) == "expression recursion limit exceeded: 250"
 
 
 def test_a_refusal_survives_pickling() -> None:

@@ -13,6 +13,7 @@ CLUSTER_SCOPED = NODE_KINDS | {
     "ClusterRole",
     "ClusterRoleBinding",
     "DeviceClass",
+    "FlowSchema",
     "Namespace",
     "Node",
     "ResourceSlice",

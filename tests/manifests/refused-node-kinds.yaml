@@ -185,3 +185,7 @@
   kind: NodeClaim
   patch: {spec: {resources: {requests: {cpu: two}}}}
   field: spec.resources.requests.cpu
+- name: no time for a launch
+  kind: InstanceType
+  patch: {spec: {launchTimeout: 0s}}
+  field: spec.launchTimeout

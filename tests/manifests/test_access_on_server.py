@@ -166,13 +166,27 @@ def test_the_server_takes_what_is_shipped(document: Json, try_to_create: Send, n
     assert try_to_create({**document, "metadata": metadata})["kind"] == document["kind"]
 
 
+def enforce(api: ApiClient, try_to_create: Send, namespace: str, labels: Json) -> ApiError:
+    """Labels the namespace, and returns the refusal of a plain pod once admission has seen the labels."""
+    api.patch(path_of("v1/namespaces", namespace), {"metadata": {"labels": labels}})
+
+    def refusal() -> ApiError | None:
+        try:
+            try_to_create(POD)
+        except ApiError as error:
+            return error
+        return None
+
+    return wait_until(refusal, "the policy to be in force")
+
+
 @pytest.mark.parametrize("name", ["dra-scheduler", "dra-binder"])
 def test_the_operators_pods_pass_the_strictest_policy(
     name: str, api: ApiClient, try_to_create: Send, namespace: str
 ) -> None:
     documents = {(document["kind"], document["metadata"]["name"]): document for document in SHIPPED}
     labels = documents["Namespace", "dra-scheduler-system"]["metadata"]["labels"]
-    api.patch(path_of("v1/namespaces", namespace), {"metadata": {"labels": labels}})
+    enforce(api, try_to_create, namespace, labels)
     template = documents["Deployment", name]["spec"]["template"]
 
     pod = try_to_create({"apiVersion": "v1", "kind": "Pod", **template, "metadata": {"name": name}})
@@ -182,9 +196,5 @@ def test_the_operators_pods_pass_the_strictest_policy(
 
 def test_the_policy_is_in_force(api: ApiClient, try_to_create: Send, namespace: str) -> None:
     labels = {"pod-security.kubernetes.io/enforce": "restricted"}
-    api.patch(path_of("v1/namespaces", namespace), {"metadata": {"labels": labels}})
 
-    with pytest.raises(ApiError) as refused:
-        try_to_create(POD)
-
-    assert refused.value.code == 403
+    assert enforce(api, try_to_create, namespace, labels).code == 403

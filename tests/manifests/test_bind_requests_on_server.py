@@ -21,7 +21,7 @@ ACCEPTED = yaml.safe_load((HERE / "accepted-bind-requests.yaml").read_text())
 NOT_OURS = {"derivedAttributes"}
 
 
-def merged(target: Any, patch: Any) -> Any:  # noqa: ANN401  JSON merge patch, RFC 7396
+def merged(target: Any, patch: Any) -> Any:
     if not isinstance(patch, dict):
         return patch
     before = target if isinstance(target, dict) else {}

@@ -1,6 +1,5 @@
-import shutil
 import subprocess
-import tomllib
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -8,7 +7,12 @@ import yaml
 
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
+from dra_manifests.chart import WITHOUT_CRDS, render
+from dra_manifests.rendered_files import OVERLAYS
 from dra_operator.settings import SETTINGS, Settings
+from dra_scheduling import __version__
+from dra_simulator.install.uninstall_command import INSTALLED
+from dra_tools.programs import program
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = sorted(path.parent for path in (ROOT / "manifests").rglob("kustomization.yaml"))
@@ -16,7 +20,8 @@ BASE = ROOT / "manifests/base"
 DEVELOPMENT = ROOT / "manifests/overlays/development"
 KWOK = ROOT / "manifests/overlays/kwok"
 DEPLOYMENTS = [document for document in resources(KWOK) if document["kind"] == "Deployment"]
-CLUSTER_SCOPED = {"Namespace", "ClusterRole", "ClusterRoleBinding", "PriorityClass", "Queue"}
+CLUSTER_SCOPED = {"Namespace", "ClusterRole", "ClusterRoleBinding", "PriorityClass", "Queue", "FlowSchema"}
+CLUSTER_SCOPED |= {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"}
 
 
 def kustomization(folder: Path) -> Json:
@@ -67,6 +72,16 @@ def test_an_object_is_there_once_and_in_one_namespace(folder: Path) -> None:
     assert {namespace for namespace in namespaces.values() if namespace} <= {"dra-scheduler-system", "kube-node-lease"}
 
 
+@pytest.mark.parametrize("folder", FOLDERS, ids=name_of)
+def test_dra_uninstall_finds_every_object(folder: Path) -> None:
+    # A Queue goes with its CRD.
+    found = {(version, kind) for version, kind, _ in INSTALLED} | {("scheduling.run.ai/v2", "Queue")}
+
+    for one in resources(folder):
+        assert (one["apiVersion"], one["kind"]) in found
+        assert one["metadata"]["labels"]["app.kubernetes.io/part-of"] == "dra-scheduler"
+
+
 @pytest.mark.parametrize("deployment", DEPLOYMENTS, ids=name_of)
 def test_a_deployment_runs_as_an_account_that_is_there(deployment: Json) -> None:
     accounts = {document["metadata"]["name"] for document in resources(KWOK) if document["kind"] == "ServiceAccount"}
@@ -76,10 +91,9 @@ def test_a_deployment_runs_as_an_account_that_is_there(deployment: Json) -> None
 
 @pytest.mark.parametrize("deployment", DEPLOYMENTS, ids=name_of)
 def test_a_deployment_runs_the_version_of_this_tree(deployment: Json) -> None:
-    version = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
 
     (container,) = deployment["spec"]["template"]["spec"]["containers"]
-    assert container["image"] == f"dra-scheduler:{version}"
+    assert container["image"] == f"dra-scheduler:{__version__}"
 
 
 @pytest.mark.parametrize("deployment", [*DEPLOYMENTS, patches(DEVELOPMENT)[0]], ids=name_of)
@@ -116,21 +130,37 @@ def test_each_role_has_one_deployment() -> None:
     assert sorted(roles) == ["binder", "kwok", "nodeclaims", "podgroups", "scheduler"]
 
 
-@pytest.mark.skipif(shutil.which("kubectl") is None, reason="kubectl is not here")
-@pytest.mark.parametrize(
-    ("folder", "deployments"), [(BASE, 4), (DEVELOPMENT, 1), (KWOK, 5)], ids=["base", "development", "kwok"]
-)
-def test_kubectl_renders(folder: Path, deployments: int) -> None:
-    rendered = subprocess.run(["kubectl", "kustomize", folder], capture_output=True, text=True, check=True)
-
-    kinds = [document["kind"] for document in yaml.safe_load_all(rendered.stdout)]
-    assert kinds.count("Deployment") == deployments
+def built(folder: Path) -> dict[tuple[str, str, str, str], Json]:
+    text = subprocess.run([program("kubectl"), "kustomize", folder], capture_output=True, text=True, check=True).stdout
+    return comparable(yaml.load_all(text, yaml.CSafeLoader))
 
 
-@pytest.mark.skipif(shutil.which("kubectl") is None, reason="kubectl is not here")
+def comparable(documents: Iterable[Json]) -> dict[tuple[str, str, str, str], Json]:
+    """Without the namespace and the Queue, which Helm leaves to user and operator, and with variables in one order."""
+    found = {identity(one): one for one in documents if one["kind"] not in {"Namespace", "Queue"}}
+    for one in found.values():
+        if one["kind"] == "Deployment":
+            one["spec"]["template"]["spec"]["containers"][0]["env"].sort(key=lambda entry: entry["name"])
+    return found
+
+
+@pytest.mark.parametrize("overlay", OVERLAYS)
+def test_an_overlay_is_the_chart_with_its_values(overlay: str) -> None:
+    folder, values = ROOT / "manifests/overlays" / overlay, WITHOUT_CRDS | OVERLAYS[overlay]
+    if overlay == "best-effort-budgets":
+        # The overlay restarts only the roles that read the setting.
+        values = WITHOUT_CRDS | {"roles": dict.fromkeys(("scheduler", "binder"), OVERLAYS[overlay])}
+    beside = {} if "../../base" in kustomization(folder)["resources"] else built(BASE)
+
+    assert beside | built(folder) == comparable(one.body for one in render(values))
+
+
+def test_development_has_one_deployment() -> None:
+    assert [name for _, kind, _, name in built(DEVELOPMENT) if kind == "Deployment"] == ["dra-scheduler"]
+
+
 def test_the_bootstrap_replica_has_the_image_and_settings_of_the_other_schedulers() -> None:
-    command = ["kubectl", "kustomize", str(ROOT / "manifests/overlays/only-scheduler")]
-    rendered = yaml.safe_load_all(subprocess.run(command, capture_output=True, text=True, check=True).stdout)
+    rendered = built(ROOT / "manifests/overlays/only-scheduler").values()
     pods = {name_of(one): one["spec"]["template"]["spec"] for one in rendered if one["kind"] == "Deployment"}
     (usual,), (bootstrap,) = (pods[name]["containers"] for name in ("dra-scheduler", "dra-scheduler-bootstrap"))
 

@@ -48,7 +48,7 @@ REFUSED = yaml.safe_load((HERE / "refused-node-kinds.yaml").read_text())
 NOW = "2030-01-01T00:00:00Z"
 
 
-def merged(target: Any, patch: Any) -> Any:  # noqa: ANN401  JSON merge patch, RFC 7396
+def merged(target: Any, patch: Any) -> Any:
     if not isinstance(patch, dict):
         return patch
     before = target if isinstance(target, dict) else {}

@@ -23,7 +23,7 @@ def of_kind(kind: str) -> dict[str, Json]:
     return {document["metadata"]["name"]: document for _, document in DOCUMENTS if document["kind"] == kind}
 
 
-def values(node: Any, key: str) -> set[str]:  # noqa: ANN401  any part of a document
+def values(node: Any, key: str) -> set[str]:
     if isinstance(node, dict):
         own = {node[key]} if isinstance(node.get(key), str) else set()
         return own.union(*(values(part, key) for part in node.values()))

@@ -10,7 +10,7 @@ from dra_controlplane.installation import ROOT
 from dra_node.containers import Allocations, ContainerReport
 from dra_node.scenario import Scenario, Steps, contains, read_scenarios
 
-PAGE = (ROOT / "docs/testing.md").read_text()
+PAGE = (ROOT / "tests/e2e/README.md").read_text()
 
 
 def allocations(**claims: str) -> Allocations:

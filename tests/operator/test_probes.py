@@ -1,7 +1,10 @@
+import sys
+
 import aiohttp
 import pytest
 
 from dra_operator.probes import AddressInUseError, HttpServer
+from dra_scheduling import __version__
 
 
 class Problems:
@@ -38,6 +41,8 @@ async def test_metrics_are_in_the_format_that_prometheus_reads() -> None:
 
     assert status == 200
     assert "# TYPE dra_scheduler_cycle_seconds histogram" in text
+    assert f',version="{__version__}"}} 1.0' in text
+    assert ("process_resident_memory_bytes" in text) == (sys.platform == "linux")
     await server.stop()
 
 

@@ -4,7 +4,18 @@ from pathlib import Path
 
 import pytest
 
-from dra_operator.settings import RENAMED, SETTINGS, LogFormat, Role, Setting, Settings, SettingsError
+from dra_operator.__main__ import main
+from dra_operator.settings import (
+    RENAMED,
+    SETTINGS,
+    LogFormat,
+    Role,
+    Setting,
+    Settings,
+    SettingsError,
+    unknown_variables,
+)
+from dra_scheduling import __version__
 
 
 def test_nothing_has_to_be_set() -> None:
@@ -55,7 +66,11 @@ def test_an_empty_variable_is_one_that_is_not_set() -> None:
             "DRAFractionalCapacityRange=false",
             "feature gate DRAFractionalCapacityRange is always on",
         ),
-        ("DRA_ROLES", "scheduler,janitor", "expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok"),
+        (
+            "DRA_ROLES",
+            "scheduler,janitor",
+            "expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok, cluster-api",
+        ),
         ("DRA_LEADER_ELECT", "yes", "expected true or false"),
         ("DRA_HTTP_ADDRESS", "8080", "expected host:port"),
         ("DRA_HTTP_ADDRESS", ":99999", "expected host:port"),
@@ -63,7 +78,7 @@ def test_an_empty_variable_is_one_that_is_not_set() -> None:
         ("DRA_LOG_LEVEL", "loud", "expected one of debug"),
         ("DRA_CYCLE_PODS", "0", "expected a whole number from 1 to 10000"),
         ("DRA_SETTLE_SECONDS", "soon", "expected seconds from 0 to 60"),
-        ("DRA_NODECLAIMS", "karpenter", "expected one of own, plan, gate, off"),
+        ("DRA_NODECLAIMS", "cloud", "expected one of own, karpenter, plan, gate, off"),
         ("DRA_GATE_TIMEOUT_SECONDS", "-1", "expected seconds from 0 to 86400"),
         ("DRA_LAUNCH_TIMEOUT_SECONDS", "0", "expected seconds from 1 to 86400"),
         ("DRA_WATCH_SILENCE_SECONDS", "nan", "expected seconds from 1 to 3600"),
@@ -148,7 +163,8 @@ def test_a_flag_that_cannot_be_used_ends_the_program_with_one_line_and_code_2() 
 
     assert refused.returncode == 2
     assert (
-        refused.stderr == "--roles janitor: expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok\n"
+        refused.stderr
+        == "--roles janitor: expected a comma list of scheduler, binder, nodeclaims, podgroups, kwok, cluster-api\n"
     )
 
 
@@ -163,3 +179,45 @@ def test_a_scheduler_may_have_several_names() -> None:
     assert Settings.from_environment({"DRA_SCHEDULER_NAME": "a, b"}).scheduler_name == {"a", "b"}
     with pytest.raises(SettingsError, match="expected a comma list of names"):
         Settings.from_environment({"DRA_SCHEDULER_NAME": ","})
+
+
+@pytest.mark.parametrize(
+    ("variable", "said"),
+    [
+        ("DRA_EVICTIONS", "DRA_EVICTIONS is no setting: did you mean DRA_EVICTION?"),
+        ("DRA_LOGLEVEL", "DRA_LOGLEVEL is no setting: did you mean DRA_LOG_LEVEL?"),
+        ("dra_roles", "dra_roles is no setting: did you mean DRA_ROLES?"),
+        ("DRA_XYZ", "DRA_XYZ is no setting: dra-operator --help lists them"),
+    ],
+)
+def test_a_variable_that_is_no_setting_is_named_with_the_nearest_one(variable: str, said: str) -> None:
+    assert unknown_variables({variable: "off", "DRA_GPU": "a", "DRAFT": "1"}) == (said,)
+
+
+def test_the_variables_that_kubelet_makes_of_services_are_no_misspelt_settings() -> None:
+    links = ("SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_HTTP", "PORT", "PORT_8080_TCP", "PORT_8080_TCP_ADDR")
+
+    assert unknown_variables({f"DRA_SCHEDULER_METRICS_{link}": "1" for link in links}) == ()
+
+
+def test_help_names_the_values_of_a_flag(capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit):
+        main(["--help"])
+
+    shown = capsys.readouterr().out
+    wanted = ("--eviction on|report|off", "--prefer provision|evict", "--grouping true|false", "--kubeconfig PATH")
+    assert [flag for flag in wanted if flag not in shown] == []
+
+
+@pytest.mark.parametrize(
+    ("argument", "code", "said"),
+    [("--version", 0, f"dra-operator {__version__}\n"), ("--evictions=off", 2, "did you mean --eviction?\n")],
+)
+def test_the_program_answers_without_a_cluster(
+    capsys: pytest.CaptureFixture[str], argument: str, code: int, said: str
+) -> None:
+    with pytest.raises(SystemExit) as ended:
+        main([argument])
+
+    assert ended.value.code == code
+    assert "".join(capsys.readouterr()).endswith(said)

@@ -6,7 +6,7 @@ import pytest
 
 from dra_builders.manifests import from_template
 from dra_cluster.faults import Match, answer
-from dra_cluster.operators import BY_KOPF, BY_PROGRAM, Operators, RunningOperator
+from dra_cluster.operators import BY_KOPF, BY_PROGRAM, LOOKING_OFTEN, Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.server import ControlPlane
@@ -169,7 +169,7 @@ def test_a_stop_before_the_start_has_ended_is_clean(
 def test_a_process_ends_to_be_started_again_when_the_cluster_begins_to_serve_a_kind(
     replicas: Operators, network: Proxy, place: World
 ) -> None:
-    operator = everything(replicas, "upgraded")
+    operator = replicas.add("upgraded", roles="scheduler,binder", account=ACCOUNT, command=LOOKING_OFTEN)
     network.disturb(Match(method="GET", path="^/apis/karpenter.sh/v1$"), answer(404), times=0)
     operator.run()
     assert "nodepools in karpenter.sh/v1" not in operator.log_tail(most=10_000_000)

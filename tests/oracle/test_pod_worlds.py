@@ -17,6 +17,7 @@ from dra_pod_oracle.world import Cycle, PodWorld
 
 WORLDS = 300
 FAIR_SHARE = 0.03
+BY_THE_CAPACITY_FOUND = ("VolumeBinding score", "total score", "chosen node")
 FILTERS_AND_SCORES = (
     "TaintToleration",
     "NodeAffinity",
@@ -63,6 +64,19 @@ def is_comparable(entry: Entry) -> bool:
     return bool(groups) and "resource.k8s.io" not in groups and "pack" not in entry.settings.get("profile", "")
 
 
+def has_overlapping_capacities(objects):
+    """Of those that suffice for a node, kube-scheduler scores the first in the random order of a Go map."""
+    capacities = [one for one in objects if one["kind"] == "CSIStorageCapacity" and "nodeTopology" in one]
+    reached = Counter(
+        (node["metadata"]["name"], one["storageClassName"])
+        for node in objects
+        if node["kind"] == "Node"
+        for one in capacities
+        if one["nodeTopology"].get("matchLabels", {}).items() <= node["metadata"].get("labels", {}).items()
+    )
+    return any(count > 1 for count in reached.values())
+
+
 @pytest.mark.parametrize("entry", [one for one in entries() if is_comparable(one)], ids=lambda entry: entry.title)
 def test_a_case_of_the_catalogue_gets_the_same_answers(kube_scheduler: KubeScheduler, entry: Entry) -> None:
     for step in entry.steps:
@@ -72,7 +86,8 @@ def test_a_case_of_the_catalogue_gets_the_same_answers(kube_scheduler: KubeSched
         )
         (outcome,) = compare(kube_scheduler, world)
 
-        assert outcome.differences == ()
+        by_chance = BY_THE_CAPACITY_FOUND if has_overlapping_capacities(objects) else ()
+        assert [one for one in outcome.differences if one.subject not in by_chance] == []
 
 
 class Misinformed(KubeScheduler):
@@ -125,7 +140,7 @@ def test_a_world_shrinks_to_the_cause_of_its_difference() -> None:
 
 
 def test_the_page_has_a_row_for_every_decision_and_no_others() -> None:
-    page = (Path(__file__).parents[2] / "docs/pod-rules.md").read_text()
-    section = page.split("## Comparison with kube-scheduler's plugins\n")[1].split("\n## ")[0]
+    page = (Path(__file__).parents[2] / "docs/reference/differences.md").read_text()
+    section = page.split("### Filters and scores\n")[1].split("\n#")[0]
 
     assert re.findall(r"^\| `(.*?)` \|", section, re.MULTILINE) == list(DECISIONS)

@@ -13,9 +13,16 @@ pytestmark = pytest.mark.timeout(900)
 ONE = claim(request("r", wish()))
 
 
-def test_the_program_is_built_once_into_the_cache(kubernetes: Kubernetes) -> None:
-    assert build_program() == build_program()
-    assert build_program().parent.parent == cache_root()
+def test_the_program_is_built_once_into_the_cache(kubernetes: Kubernetes, capsys: pytest.CaptureFixture[str]) -> None:
+    program = build_program()
+    built = program.stat()
+    capsys.readouterr()
+
+    again = build_program().stat()
+
+    assert (again.st_ino, again.st_mtime_ns) == (built.st_ino, built.st_mtime_ns)
+    assert capsys.readouterr().err == ""
+    assert program.parent.parent == cache_root()
 
 
 def test_a_failed_build_says_why(kubernetes: Kubernetes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

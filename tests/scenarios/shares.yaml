@@ -76,3 +76,17 @@ S34 a victim that would be put back justifies no other:
   steps:
     asks: {pods: {high: {queue: a, priority: 75, gpus: 2}}, waits: {high: fair share}}
     without its own pod: {removes: [Pod/own, Node/n1], evicts: b, reason: Reclaim, binds: high@n2}
+
+S32d an empty cordoned node is not shared:
+  world:
+    nodes: {n1: {gpus: 4}, n2: {gpus: 4, closed: true}}
+    quotas: {a: 0, b: 0}
+    pods: {a: {queue: a, runs: {n1: 4}, moves: true}}
+  steps:
+    asks:
+      pods: {b: {queue: b, count: 4}}
+      evicts: 2 a-*
+      reason: Reclaim
+      binds: 2 b-*
+      shares: {a: 2, b: 2}
+      waits: {b-03: fair share}

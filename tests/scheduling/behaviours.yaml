@@ -1,4 +1,4 @@
-# What is known of allocators, by number, and what of it is shown here: `docs/behaviours.md` is made of this file by
+# What is known of allocators, by number, and what of it is shown here: `tests/scheduling/behaviours.md` is made of this file by
 # `python -m dra_cases.behaviours`. Files are those of this folder; a name is that of a case, or of a test function.
 # `parts` says with which number a theme begins.
 series:

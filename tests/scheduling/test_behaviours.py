@@ -32,7 +32,7 @@ def test_nothing_that_is_open_is_shown() -> None:
 
 
 def test_the_page_says_what_the_file_says() -> None:
-    assert PAGE.read_text() == page(BEHAVIOURS), "python -m dra_cases.behaviours > docs/behaviours.md"
+    assert PAGE.read_text() == page(BEHAVIOURS), "python -m dra_cases.behaviours > tests/scheduling/behaviours.md"
 
 
 def small() -> Behaviours:

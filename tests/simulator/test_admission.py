@@ -123,7 +123,7 @@ def test_pods_of_workloads_are_admitted_as_others_are() -> None:
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: d}
-spec: {replicas: 2, selector: {matchLabels: {a: b}}, template: {spec: {containers: [{name: main}]}}}
+spec: {replicas: 2, template: {spec: {containers: [{name: main}]}}}
 """
     found = world(LIMITS % "{type: Container, default: {cpu: 500m}}", deployment)
 

@@ -181,7 +181,7 @@ apiVersion: resource.k8s.io/v1
 kind: ResourceClaimTemplate
 metadata: {name: one}
 spec:
-  metadata: {labels: {team: x}, annotations: {note: y}}
+  metadata: {labels: {team: x}, annotations: {note: z}}
   spec: {devices: {requests: [{name: gpu, exactly: {deviceClassName: g}}]}}
 """
 CLAIMING = "resourceClaims: [{name: gpu, resourceClaimTemplateName: one}]"
@@ -193,7 +193,7 @@ def test_a_template_claim_is_made_as_the_claim_controller_makes_it() -> None:
     assert str(claim.key) == "default/a-gpu"
     assert claim.spec.devices.requests[0].name == "gpu"
     assert claim.metadata.labels == {"team": "x"}
-    assert claim.metadata.annotations == {"note": "y", "resource.kubernetes.io/pod-claim-name": "gpu"}
+    assert claim.metadata.annotations == {"note": "z", "resource.kubernetes.io/pod-claim-name": "gpu"}
     owner = claim.metadata.controller
     assert owner is not None
     assert (owner.kind, owner.name, owner.uid) == ("Pod", "a", pod.metadata.uid)

@@ -42,7 +42,7 @@ BASES = {
 REFUSED = [case for case in load("refused-node-kinds.yaml") if "spec" in (case.get("patch") or {})]
 
 
-def merged(target: Any, patch: Any) -> Any:  # noqa: ANN401  JSON merge patch, RFC 7396
+def merged(target: Any, patch: Any) -> Any:
     if not isinstance(patch, dict):
         return patch
     before = target if isinstance(target, dict) else {}

@@ -1,8 +1,10 @@
 """Text to documents."""
 
 import pytest
+import yaml
 
-from dra_simulator.documents import BrokenTextError, documents
+from dra_simulator.documents import DUMPED_AT, BrokenTextError, documents
+from dra_simulator.problems import InputProblem, each_once
 
 FLOOD = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n" + "".join(
     f"a{level}: &a{level} [{', '.join([f'*a{level - 1}'] * 10)}]\n" for level in range(1, 9)
@@ -23,6 +25,11 @@ FLOOD = "a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n" + "".join(
         ("1.5", 1.5),
         ("1.5e3", 1500.0),
         ("yes", True),
+        ("N", False),
+        ("08", 8),
+        ("0o10", 8),
+        ("1e999", "1e999"),
+        ("!!python/object:os.system x", "x"),
         ("16Gi", "16Gi"),
         ("~", None),
         ("!!timestamp 2025-04-08", "2025-04-08"),
@@ -64,8 +71,19 @@ def test_aliases_and_merge_keys_work() -> None:
 @pytest.mark.parametrize(
     ("text", "place", "message"),
     [
-        ("a: 1\nb: 2\na: 3", "line 3, column 1", "expected each key once, found 'a' again"),
-        ('{"a": 1, "a": 2}', "text", "expected each key once, found 'a' again"),
+        ("Try this:\n\n```yaml\na: 1\n```", "line 3, column 1", "Markdown code fence"),
+        ('```json\n{"a": 1}\n```', "line 1, column 1", "Markdown code fence"),
+        ("a:\n\tb: 2", "line 2, column 1", "spaces for indentation"),
+        ("a:\n\xa0\xa0b: 2", "line 2, column 1", "no-break space"),
+        ("a:\xa01\nb:\xa02", "line 1, column 3", "no-break space"),
+        ("a: 1\nb:\u202f2\nc: 3", "line 2, column 3", "narrow no-break space"),
+        ('{\n\xa0"a": 1,,}', "line 2, column 1", "no-break space"),
+        ("a: {{ .Values.a }}", "line 1, column 4", "helm template"),
+        ("{{- if .Values.a }}\na: 1", "line 1, column 1", "helm template"),
+        ('// note\n{\n "a": 1\n}', "line 1, column 1", "no comment with slashes"),
+        ("a: .nan", "line 1, column 4", "finite"),
+        ('{"a": NaN}', "text", "finite"),
+        ("a: {<<: 1}", "line 1, column 5", "after `<<`"),
         ("a: 1\n\tb: 2", "line 2, column 1", "tab"),
         ("a: [1, 2\n", "line 2, column 1", "expected `,` or `]` in a list"),
         ("a: b: c", "line 1, column 5", "a value with `: ` in it has to be in quotes"),
@@ -75,18 +93,16 @@ def test_aliases_and_merge_keys_work() -> None:
         ("a: *missing", "line 1, column 4", "expected the anchor"),
         ('{"a": 1,\n "b" 2}', "line 2, column 6", "expected `:` after the key"),
         ("? [a]\n: b", "line 1, column 3", "expected a text as the key"),
-        ("a: !!python/object:os.system x", "line 1, column 4", "expected plain values, got a tag"),
         ("a: !!binary x", "line 1, column 4", "base64"),
-        ("\x00", "text", "control characters"),
+        ("a: 1\n\x00", "line 2", "control characters"),
         ("[" * 50_000, "text", "less deep nesting"),
         ("- " * 50_000 + "x", "line 1", "nesting"),
-        ("a: " + "9" * 5_000, "text", "5000 digits"),
         ('{"a": ' + "9" * 5_000 + "}", "text", "5000 digits"),
-        ('{"a": "\\ud800"}', "text", "surrogates not allowed"),
         ('a: "\\ud800"', "line 1, column 7", "invalid Unicode character escape code"),
-        ("a: &a [*a]", "aliases", "holds itself"),
-        (FLOOD, "aliases", "at most 1000000 values"),
+        ("a: &a [*a]", "line 1", "holds itself"),
+        (FLOOD, "line 6", "at most 1000000 values"),
     ],
+    ids=lambda value: ascii(value[:30]),
 )
 def test_broken_text_is_refused_with_its_place(text: str, place: str, message: str) -> None:
     with pytest.raises(BrokenTextError) as caught:
@@ -100,3 +116,33 @@ def test_what_stands_before_the_broken_place_is_found() -> None:
     assert [next(found), next(found)] == [{"a": 1}, {"b": 2}]
     with pytest.raises(BrokenTextError):
         next(found)
+
+
+@pytest.mark.parametrize("one", ['{\n"a": 1\n}\n', "---\na: 1\n"], ids=["JSON", "YAML"])
+def test_the_logs_of_cluster_info_are_skipped(one: str) -> None:
+    logs = "==== START logs for container c of pod a/b ====\n{ ```\nno end of line==== END logs for container c ====\n"
+    assert list(documents(one + logs * 2 + one + logs)) == [{"a": 1}, {"a": 1}]
+
+
+def test_texts_that_dumps_have_without_quotes_stay_texts() -> None:
+    labels = {"a": "y", "b": "08", "c": "12e34", "n": "0o7"}
+    dump = {
+        "apiVersion": "v1",
+        "kind": "List",
+        "metadata": {"annotations": {DUMPED_AT: "then"}},
+        "items": [labels, 1e22],
+    }
+    assert list(documents(yaml.safe_dump(dump, sort_keys=False))) == [dump]
+
+
+def test_a_letter_is_text_as_a_name_and_in_an_object_that_a_server_has_stored() -> None:
+    new, stored = documents(
+        "kind: A\nmetadata: {name: y, labels: {a: y}}\n---\nkind: A\nmetadata: {name: y, uid: u}\nb: [n, no, 1e+06]"
+    )
+    assert new["metadata"] == {"name": "y", "labels": {"a": True}}
+    assert (stored["metadata"]["name"], stored["b"]) == ("y", ["n", False, 1_000_000])
+
+
+def test_a_problem_that_two_readers_find_is_told_once() -> None:
+    bare, hinted, other = (InputProblem("f", "Job j", "$.a", text) for text in ("no text", "no text: quote it", "long"))
+    assert each_once([bare, hinted, other, bare._replace(path="$.b")]) == (other, hinted, bare._replace(path="$.b"))

@@ -1,7 +1,6 @@
 """`dra simulate` and `dra explain` with victims. Which victims are chosen is the matter of `tests/scenarios`."""
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -36,17 +35,6 @@ def simulated(*words: str, world: Json = WORLD) -> Json:
 
 def names(result: Json, key: str) -> str:
     return " ".join(one["pod"].removeprefix("default/") for one in result[key])
-
-
-@pytest.mark.parametrize("page", ["simulator.md", "explain.md"])
-def test_the_example_of_a_page_is_real(page: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(ROOT)
-    text = (ROOT / "docs" / page).read_text()
-    ((command, shown),) = re.findall(r"\$ dra (simulate docs/evictions.*?)\n(.*?)```", text, re.DOTALL)
-
-    out = dra(*command.split()).out
-
-    assert re.fullmatch(".*".join(map(re.escape, shown.split("…"))), out, re.DOTALL), out
 
 
 @pytest.mark.parametrize(

@@ -9,10 +9,11 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.command import as_list, dra, findings
+from dra_scheduling.jobs.ignored_topology import REQUIRED_PLACEMENT
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.jobs.owner_terms import ANNOTATION_FIELDS, LABEL_FIELDS
 
-PAGE = (Path(__file__).parents[2] / "docs/grouping.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs/use/workloads.md").read_text()
 EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
 SOUND: Json = {
     "pools": {},
@@ -83,6 +84,10 @@ def test_a_sound_group_has_no_finding() -> None:
         ({"nodes": SOUND["nodes"] | {"b": {}}}, "warning Topology .* 1 of 2 nodes lack the label rack"),
         ({"pods": {"p": {}}}, "warning PodGroup .* no pod of the input"),
         ({"pods": {"p": {"group": "g", "spec": {"schedulingGroup": {"podGroupName": "k"}}}}}, "warning Pod .* ignored"),
+        (
+            {"pods": {"p": {"count": 2, "group": "g", "metadata": {"annotations": {REQUIRED_PLACEMENT: "block"}}}}},
+            'warning Pod .*"block" is ignored',
+        ),
     ],
 )
 def test_check_finds(changes: Json, finding: str) -> None:

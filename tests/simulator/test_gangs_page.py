@@ -1,4 +1,4 @@
-"""The examples of `docs/gangs.md` do what the page says."""
+"""The examples of `docs/use/gangs.md` do what the page says."""
 
 import json
 import re
@@ -11,7 +11,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.command import dra
 
-PAGE = (Path(__file__).parents[2] / "docs" / "gangs.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs/use/gangs.md").read_text()
 TRAINING, MESSAGE, SERVING = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)[:3]
 
 

@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from pykube import KubeConfig
 
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
@@ -54,8 +53,11 @@ def test_a_dump_simulates_like_the_cluster_it_is_of(
     assert dra("simulate", "-", text=dumped.out).out == dra("simulate", str(case(name).path)).out
 
 
-def test_a_named_kubeconfig_comes_before_a_service_account(server: ListServer, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(KubeConfig, "from_service_account", lambda: KubeConfig.from_url("http://127.0.0.1:1"))
+def test_a_named_kubeconfig_comes_before_a_service_account(
+    server: ListServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "token").write_text("of-the-pod")
+    monkeypatch.setattr("dra_access.kubeconfig.ACCOUNT", tmp_path)
 
     assert dra("dump").code == 0
     assert server.asked
@@ -112,13 +114,14 @@ def test_devices_are_listed_with_the_claims_that_have_them(server: ListServer) -
     assert len(listed) == 5
 
 
-def test_listing_devices_needs_no_right_to_other_kinds(server: ListServer) -> None:
-    dra("devices")
+def test_listing_devices_needs_no_right_to_other_kinds(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    others = {kind.plural: 403 for kind in REGISTRY if kind.plural not in {"resourceclaims", "resourceslices"}}
+    with ListServer(objects("pod-follows-its-allocated-claim"), others) as server:
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
+        ended = dra("devices")
 
-    assert {path.partition("?")[0].rpartition("/")[2] for _, path in server.asked} == {
-        "resourceclaims",
-        "resourceslices",
-    }
+    assert (ended.code, len(json.loads(ended.out))) == (0, 5)
+    assert "passed over: nodes, which you may not list" in ended.problems
 
 
 def test_a_namespace_has_the_devices_of_its_claims(server: ListServer) -> None:
@@ -161,6 +164,17 @@ def test_node_claims_are_listed_and_pods_told_of_nodes_to_be(tmp_path: Path, mon
     assert [group["names"] for group in story["supply"]["instanceTypes"]] == [["gpu"]]
 
 
+def test_a_pod_is_told_what_the_provider_says(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    claims = {"c": {"types": ["plain"], "pods": ["p"]}}
+    items = list(manifests({"pools": {"default": {}}, "types": {"plain": {}}, "nodeclaims": claims, "pods": {"p": {}}}))
+    said = {"type": "Launched", "status": "Unknown", "reason": "Building", "message": "no image"}
+    next(one for one in items if one["kind"] == "NodeClaim")["status"] = {"conditions": [said]}
+    with ListServer(items) as server:
+        monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
+        story = json.loads(dra("explain", "pod", "p").out)
+    assert story["outcome"] == "waits for NodeClaim c, which is not launched yet: Building: no image"
+
+
 def test_claims_are_listed_with_what_they_have(server: ListServer) -> None:
     held = {
         "claim": "default/held",
@@ -194,7 +208,7 @@ def test_a_pod_of_the_cluster_is_explained(server: ListServer) -> None:
             ["claims", "--context", "absent"],
             "cluster: kubeconfig: -: expected access to a cluster: there is no entry 'absent'",
         ),
-        (["claims", "--context", "nowhere"], "cluster: resourceclaims: -: expected an answer of http://127.0.0.1:1"),
+        (["claims", "--context", "nowhere"], "cluster: no answer from http://127.0.0.1:1: Connection refused"),
     ],
 )
 def test_what_cannot_be_had_is_one_line_and_ends_with_2(server: ListServer, words: list[str], problem: str) -> None:

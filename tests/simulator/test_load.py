@@ -1,10 +1,14 @@
 """Files, folders and standard input."""
 
+import gzip
+import lzma
+import tarfile
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 
+from dra_cases.command import dra
 from dra_simulator.load import load
 
 Write = Callable[[str, str], str]
@@ -78,10 +82,10 @@ def test_each_broken_file_is_one_line_and_stops_no_other(write: Write) -> None:
     assert [str(problem) for problem in loaded.problems] == [
         "absent.yaml: file: -: expected a file that can be read: No such file or directory",
         "broken.yaml: document 2: line 4, column 1: expected a value",
-        "latin.yaml: file: byte 9: expected text in UTF-8",
         "items.yaml: document 1, List: $.items: expected a list, got int",
     ]
-    assert len(loaded.manifests) == 2
+    assert [(one.file, one.path) for one in loaded.warnings] == [("latin.yaml", "byte 9")]
+    assert len(loaded.manifests) == 3
 
 
 def test_a_bad_item_of_a_list_stops_no_other(write: Write) -> None:
@@ -97,3 +101,88 @@ def test_a_file_that_begins_with_a_byte_order_mark_is_read(write: Write) -> None
     write("bom.yaml", "")
     Path("bom.yaml").write_bytes(b"\xef\xbb\xbf" + (NODE % "a").encode())
     assert names("bom.yaml") == ["a"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+def test_a_compressed_file_is_known_by_its_content(tmp_path: Path, encoding: str) -> None:
+    packed = gzip.compress((NODE % "a").encode(encoding))
+    (file := tmp_path / "dump").write_bytes(packed)
+    assert names(str(file)) == ["a"]
+    file.write_bytes(packed[:-9])
+    assert "expected a whole gzip file" in problems(str(file))[0]
+
+
+@pytest.mark.parametrize(
+    ("content", "message"),
+    [
+        ((NODE % "a").encode("utf-16-le"), "UTF-16 with a byte order mark"),
+        ((NODE % "a").encode("utf-32"), "expected text in UTF-8"),
+        (lzma.compress(b"a: 1"), "compressed with xz"),
+        (gzip.compress(tarfile.TarInfo("chart/Chart.yaml").tobuf()), "helm template"),
+    ],
+    ids=["no mark", "utf-32", "xz", "packaged chart"],
+)
+def test_other_formats_are_named(tmp_path: Path, content: bytes, message: str) -> None:
+    (file := tmp_path / "input").write_bytes(content)
+    assert message in problems(str(file))[0]
+
+
+def test_a_key_that_is_there_twice_is_a_warning_with_its_place(write: Write) -> None:
+    write("a.yaml", f"{NODE % 'a'}---\n{NODE % 'b, name: c'}")
+    write(
+        "b.json",
+        '{"kind": "List", "items": [{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "", "name": "d"}}]}',
+    )
+    assert names("a.yaml", "b.json") == ["a", "c", "d"]
+    simulated, checked = dra("simulate", "a.yaml", "b.json"), dra("check", "a.yaml", "b.json", "-o", "table")
+    assert (simulated.code, checked.code, checked.err) == (0, 0, "")
+    for place in ("a.yaml: document 2: line 7, column 21", "b.json: document 1: $.items[0].metadata"):
+        assert f"warning: {place}: expected each key once, found 'name' again" in simulated.err
+        assert f"warning: {place}: expected each key once" in checked.out
+
+
+def test_a_helm_chart_is_not_read_and_what_stands_beside_it_is(write: Write) -> None:
+    write("all/my chart/Chart.yaml", "name: c")
+    write("all/my chart/templates/node.yaml", NODE % "'{{ .Values.name }}'")
+    write("all/node.yaml", NODE % "a")
+    (problem,) = problems("all")
+    assert "`helm template 'all/my chart'`" in problem
+    assert len(load(["all"]).manifests) == 1
+
+
+@pytest.mark.parametrize(
+    ("content", "path"),
+    [
+        ("resources: [node.yaml]\nimages: [{name: a, newTag: b}]\npatches: []", None),
+        ("resources: [node.yaml]\nreplicas: [{name: a, count: 2}]", "$.replicas"),
+        ("namespace: other", "$.namespace"),
+        ("resources: [../base]", "$.resources"),
+        ("resources: [example.com/remote]", "$.resources"),
+    ],
+)
+def test_a_kustomization_that_changes_objects_is_not_passed_over(write: Write, content: str, path: str | None) -> None:
+    write("base/node.yaml", NODE % "b")
+    write("overlay/node.yaml", NODE % "a")
+    file = write("overlay/kustomization.yaml", content)
+    loaded = load(["overlay"])
+    assert ([one.path for one in loaded.problems], len(loaded.manifests)) == (([path], 0) if path else ([], 1))
+    assert "`kubectl kustomize overlay`" in problems(file)[0]
+
+
+@pytest.mark.parametrize(
+    ("api", "path"),
+    [
+        ("jobset.x-k8s.io/v1alpha2 Jobset", "$.kind"),
+        ("scheduling.run.ai/v2 Qeuue", "$.kind"),
+        ("resource.k8s.io/v1 ResourceClaimTemplates", "$.kind"),
+        ("extensions/v1beta1 DaemonSet", "$.apiVersion"),
+        ("scheduling.x-k8s.io/v1alpha1 PodGroup", None),
+        ("batch.volcano.sh/v1alpha1 Job", None),
+        ("karpenter.sh/v1alpha1 NodeOverlay", None),
+        ("v1 \uff30\uff4f\uff44", "$.kind"),
+        ("v1 Secret", None),
+    ],
+)
+def test_a_slip_in_a_known_kind_is_an_error_and_another_kind_is_not(api: str, path: str | None) -> None:
+    ended = dra("simulate", "-", text="apiVersion: {}\nkind: {}\nmetadata: {{name: a}}".format(*api.split()))
+    assert (ended.code, path is None or f": {path}: " in ended.err) == (2 if path else 0, True)

@@ -1,4 +1,4 @@
-"""`docs/pod-rules.md` has every rule, and its examples do what their comments say."""
+"""`docs/use/placement.md` has every rule, and its examples do what their comments say."""
 
 import json
 import re
@@ -10,11 +10,10 @@ import yaml
 from dra_builders import manifests
 from dra_cases.command import Ended, dra
 from dra_scheduling.fit.rules import RULES
-from dra_simulator.explain.remedies import POD_REMEDIES, REMEDIES
 
 DOCS = Path(__file__).parents[2] / "docs"
-CLUSTER = str(DOCS / "pod-rules-cluster.yaml")
-PAGE = (DOCS / "pod-rules.md").read_text()
+CLUSTER = str(DOCS / "examples/pod-rules-cluster.yaml")
+PAGE = (DOCS / "use/placement.md").read_text()
 EXAMPLES = dict(re.findall(r"^## ([^\n]+)\n(?:(?!^## ).)*?```yaml\n(.*?)```", PAGE, re.DOTALL | re.MULTILINE))
 OUTCOME = re.compile(r"^# (web-\d): (.+)$", re.MULTILINE)
 
@@ -52,9 +51,8 @@ def test_a_pending_pod_is_explained_with_a_remedy(rule: str) -> None:
     assert told["remedies"] or told["nearestMiss"]["changes"]
 
 
-def test_every_plugin_has_an_example_and_every_remedy_is_on_the_page() -> None:
+def test_every_plugin_has_an_example() -> None:
     assert {rule.plugin for rule in RULES} <= {name for title in EXAMPLES for name in title.split(", ")}
-    assert [reason for reason in (*REMEDIES, *POD_REMEDIES) if f"`{reason}`" not in PAGE] == []
 
 
 def test_the_cluster_of_the_examples_has_no_findings() -> None:

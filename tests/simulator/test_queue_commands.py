@@ -12,10 +12,8 @@ from dra_cases.queue_tables import queue
 from dra_scheduling.wire import write
 
 ROOT = Path(__file__).parents[2]
-CLUSTER = ROOT / "docs/queues-cluster.yaml"
-PAGES = "".join(
-    (ROOT / f"docs/{name}.md").read_text() for name in ("queues", "coming-from-kai", "coming-from-kueue-or-volcano")
-)
+CLUSTER = ROOT / "docs/examples/queues-cluster.yaml"
+PAGES = "".join((ROOT / f"docs/{name}.md").read_text() for name in ("use/queues", "use/migrating"))
 EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGES, re.DOTALL)
 QUEUES = ("queues", "-f", str(CLUSTER), "-f", "-")
 BROKEN = as_list(map(write, [queue("a/b"), queue("b/a"), queue("speech", 1), queue("speech/c", 2)]))

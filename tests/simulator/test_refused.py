@@ -43,7 +43,7 @@ def pod(spec: str) -> str:
         (CLAIM.replace("SPEC", "config: [{opaque: {driver: d.x}}]"), "config[0].opaque.parameters"),
         (pod(f"{USES}, resourceClaims: [{{name: a}}]"), "resourceClaims[0]"),
         (
-            pod(f"{USES}, resourceClaims: [{{name: a, resourceClaimName: x, resourceClaimTemplateName: y}}]"),
+            pod(f"{USES}, resourceClaims: [{{name: a, resourceClaimName: x, resourceClaimTemplateName: z}}]"),
             "resourceClaims[0]",
         ),
         (pod(USES), "containers[0].resources.claims[0].name"),

@@ -7,9 +7,9 @@ import pytest
 from dra_cases.command import dra
 
 SLICE = (
-    "apiVersion: resource.k8s.io/v1\nkind: ResourceSlice\nmetadata: {name: s}\nspec: {driver: d.org, nodeName: n, PART}"
+    "apiVersion: resource.k8s.io/v1\nkind: ResourceSlice\nmetadata: {name: s}\nspec: {driver: d.org, nodeName: a, PART}"
 )
-POOL = "pool: {name: n, generation: 1, resourceSliceCount: 1}"
+POOL = "pool: {name: a, generation: 1, resourceSliceCount: 1}"
 CLAIM = "apiVersion: resource.k8s.io/v1\nkind: ResourceClaim\nmetadata: {name: c}\nspec: {PART}"
 POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: p}\nspec: {containers: [{name: c, image: i}], PART}"
 TEMPLATE = "template: {spec: {containers: [{name: c, image: i}], PART}}"

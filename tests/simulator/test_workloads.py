@@ -182,7 +182,7 @@ def test_pods_of_another_schedulers_daemon_set_take_up_room_on_each_node() -> No
 @pytest.mark.parametrize(
     ("spec", "problem"),
     [
-        ("replicas: many, TEMPLATE", "$.spec.replicas: expected a whole number from 0 to 100000, got 'many'"),
+        ("replicas: many, TEMPLATE", "$.spec.replicas: expected a whole number, got a string"),
         ("replicas: -1, TEMPLATE", "$.spec.replicas: expected a whole number from 0 to 100000, got -1"),
         (
             "replicas: 1000000000, TEMPLATE",

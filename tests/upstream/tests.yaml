@@ -103,9 +103,9 @@ quick:
   - TestVolumeBinding
   - TestVolumeProvision
 
-# Skipped unless named on the command line. docs/pod-rules.md has the same list.
+# Skipped unless named on the command line. docs/reference/differences.md has the same list.
 decided-otherwise:
-  - reason: There is no filterTimeout. The search for devices is limited by steps, not by time.
+  - reason: There is no filterTimeout setting. The search for devices has fixed limits of steps and time.
     tests:
       - TestDRA/all/FilterTimeout/enabled
       - TestDRA/default/FilterTimeout/enabled

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -46,7 +47,11 @@ rules:
   - apiGroups: [""]
     resources: [pods/binding]
     verbs: [create]
-  # Victims. Only overlays/best-effort-budgets lets it delete them against a PodDisruptionBudget.
+  # Nobody is evicted for a gang whose special claims a quota would refuse.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
+  # Victims. Only with DRA_BUDGETS=best-effort may it delete them against a PodDisruptionBudget.
   - apiGroups: [""]
     resources: [pods/eviction]
     verbs: [create]

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -40,6 +41,13 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [patch]
+  # Clusters with OwnerReferencesPermissionEnforcement ask for these two before a Node gets its NodeClaim as an owner.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [delete]
+  - apiGroups: [karpenter.sh]
+    resources: [nodeclaims/finalizers]
+    verbs: [update]
   # Before a node goes its pods do: by the Eviction API, which heeds PodDisruptionBudgets, and where a termination grace
   # period is set, by deletion when it is over.
   - apiGroups: [""]

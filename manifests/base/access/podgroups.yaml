@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -36,7 +37,7 @@ rules:
     resources: [rayclusters, rayjobs, rayservices]
     verbs: [get, list, watch]
   - apiGroups: [kubeflow.org]
-    resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs]
+    resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]
     verbs: [get, list, watch]
   - apiGroups: [argoproj.io]
     resources: [workflows]

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -59,6 +60,14 @@ rules:
   - apiGroups: [dra-scheduler.dev]
     resources: [queueusages]
     verbs: [get, list, watch]
+  # Past evictions of jobs, and those under way.
+  - apiGroups: [dra-scheduler.dev]
+    resources: [evictionrecords]
+    verbs: [get, list, watch, create, update, delete]
+  # What is held on each node, for the next scheduler.
+  - apiGroups: [dra-scheduler.dev]
+    resources: [holdsets]
+    verbs: [get, list, watch, create, update, delete]
   # Decisions; one that failed is replaced by the next.
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests]

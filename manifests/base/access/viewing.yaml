@@ -1,5 +1,4 @@
-# People who may view a namespace may view its BindRequests. Nobody gets to write them this way: whoever can create a
-# BindRequest places pods on nodes of his choice.
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -8,6 +7,26 @@ metadata:
     app.kubernetes.io/part-of: dra-scheduler
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
+  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
   - apiGroups: [scheduling.run.ai]
     resources: [bindrequests, podgroups]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-queue-reader
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  # These have no namespace, so only a ClusterRoleBinding grants them.
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages]
+    verbs: [get, list, watch]
+  - apiGroups: [kai.scheduler]
+    resources: [topologies]
     verbs: [get, list, watch]

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

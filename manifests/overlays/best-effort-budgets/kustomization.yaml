@@ -1,6 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# Lets preemption violate PodDisruptionBudgets as a last resort, as kube-scheduler does: docs/preemption.md.
+# Lets preemption violate PodDisruptionBudgets as a last resort, as kube-scheduler does: docs/use/preemption.md.
 resources:
   - ../../base
   - access.yaml

@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -87,6 +88,19 @@ rules:
     verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dra-kwok
+  namespace: kube-node-lease
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # The Leases by which nodes say that they are alive.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: dra-kwok
@@ -101,19 +115,6 @@ subjects:
   - kind: ServiceAccount
     name: dra-kwok
     namespace: dra-scheduler-system
----
-# The Leases by which nodes say that they are alive.
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: dra-kwok
-  namespace: kube-node-lease
-  labels:
-    app.kubernetes.io/part-of: dra-scheduler
-rules:
-  - apiGroups: [coordination.k8s.io]
-    resources: [leases]
-    verbs: [create, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -1,6 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# Besides everything else, made-up machines for NodePools of the group dra-scheduler.dev. Not for clusters in earnest.
+# The base and the kwok provider, which simulates machines for NodePools of the group dra-scheduler.dev. For test clusters.
 resources:
   - ../../base
   - access.yaml

@@ -1,24 +1,24 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: dra-kwok
   namespace: dra-scheduler-system
   labels:
-    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/component: kwok
+    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/part-of: dra-scheduler
 spec:
-  # For trying things out: nothing waits for a second one to take over.
   replicas: 1
   selector:
     matchLabels:
-      app.kubernetes.io/name: dra-scheduler
       app.kubernetes.io/component: kwok
+      app.kubernetes.io/name: dra-scheduler
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/component: kwok
+        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/part-of: dra-scheduler
     spec:
       serviceAccountName: dra-kwok
@@ -27,6 +27,16 @@ spec:
       terminationGracePeriodSeconds: 20
       nodeSelector:
         kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: kwok
+              app.kubernetes.io/name: dra-scheduler
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -35,21 +45,21 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.1.0
+          image: dra-scheduler:0.3.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
               value: kwok
-            # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false. The
-            # scheduler needs the same.
-            - name: DRA_FEATURE_GATES
-              value: ""
             - name: DRA_LEADER_ELECT
               value: "true"
             - name: DRA_HTTP_ADDRESS
               value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
             - name: DRA_LOG_FORMAT
-              value: json
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
           ports:
             - name: http
               containerPort: 8080
@@ -68,11 +78,11 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 250m
               memory: 384Mi
-            limits:
-              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

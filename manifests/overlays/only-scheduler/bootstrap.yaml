@@ -1,28 +1,28 @@
-# One more replica of the scheduler, which starts when nothing else can. It competes for the same Lease as the others,
-# so it needs the same settings.
+# Generated from manifests/chart by `python -m dra_manifests`.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: dra-scheduler-bootstrap
   namespace: dra-scheduler-system
   labels:
-    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/component: bootstrap
+    app.kubernetes.io/name: dra-scheduler
     app.kubernetes.io/part-of: dra-scheduler
 spec:
+  # It competes for the same Lease as the other replicas of the scheduler, so it needs the same settings.
   replicas: 1
   # Two pods cannot share the host's port.
   strategy:
     type: Recreate
   selector:
     matchLabels:
-      app.kubernetes.io/name: dra-scheduler
       app.kubernetes.io/component: bootstrap
+      app.kubernetes.io/name: dra-scheduler
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/component: bootstrap
+        app.kubernetes.io/name: dra-scheduler
         app.kubernetes.io/part-of: dra-scheduler
     spec:
       serviceAccountName: dra-scheduler
@@ -43,13 +43,21 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.1.0
+          image: dra-scheduler:0.3.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES
               value: scheduler
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":10269"
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LOG_FORMAT
+              value: "json"
             - name: DRA_SCHEDULER_NAME
-              value: default-scheduler,dra-scheduler
+              value: "default-scheduler,dra-scheduler"
             # The API server on this node: the address of its Service needs kube-proxy.
             - name: KUBERNETES_SERVICE_HOST
               valueFrom:
@@ -57,16 +65,6 @@ spec:
                   fieldPath: status.hostIP
             - name: KUBERNETES_SERVICE_PORT
               value: "6443"
-            # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false. The
-            # binder needs the same.
-            - name: DRA_FEATURE_GATES
-              value: ""
-            - name: DRA_LEADER_ELECT
-              value: "true"
-            - name: DRA_HTTP_ADDRESS
-              value: ":10269"
-            - name: DRA_LOG_FORMAT
-              value: json
           ports:
             - name: http
               containerPort: 10269
@@ -85,11 +83,11 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: "1"
               memory: 512Mi
-            limits:
-              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,6 +1,6 @@
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# dra-scheduler as the only scheduler of a cluster: docs/instead-of-kube-scheduler.md. Set nodeName in bootstrap.yaml first.
+# dra-scheduler as the only scheduler of a cluster: docs/operate/sole-scheduler.md. Set nodeName in bootstrap.yaml first.
 resources:
   - ../../base
   - bootstrap.yaml
@@ -9,3 +9,4 @@ patches:
   - path: scheduler-names.yaml
   - path: binder-names.yaml
   - path: podgroups-names.yaml
+  - path: nodeclaims-names.yaml

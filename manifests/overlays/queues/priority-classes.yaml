@@ -1,3 +1,4 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
 # KAI's names and values. Jobs below 100 are preemptible.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

@@ -14,9 +14,11 @@ from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
 from dra_operator.pacing import timestamp
+from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kept_queue import KEPT_QUEUE, kept_queue
 from dra_scheduling.model.persistent_volumes import (
     BOUND_BY_CONTROLLER,
     SELECTED_NODE,
@@ -121,32 +123,18 @@ class KubePods:
         """Return the pod as the server holds it now."""
         return await _get(self._api, Pod, key)
 
-    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus) -> None:
+    async def patch_status(self, pod: Pod, status: PodExtendedResourceClaimStatus, query: str = "") -> None:
         """Set `status.extendedResourceClaimStatus` and nothing else."""
-        body: Json = {
-            "metadata": {"uid": pod.metadata.uid},
-            "status": {"extendedResourceClaimStatus": write_value(status)},
-        }
-        await _patch(self._api, PODS.object_path(pod.key, "status"), body)
+        await self._set_status(pod, "extendedResourceClaimStatus", write_value(status), "DRAExtendedResource", query)
 
     async def patch_taken_of_node(self, pod: Pod, taken: tuple[NodeAllocatableResourceClaimStatus, ...]) -> None:
         """Set `status.nodeAllocatableResourceClaimStatuses` and nothing else."""
-        body: Json = {
-            "metadata": {"uid": pod.metadata.uid},
-            "status": {"nodeAllocatableResourceClaimStatuses": [write_value(each) for each in taken]},
-        }
-        await _patch(self._api, PODS.object_path(pod.key, "status"), body)
+        entries = [write_value(each) for each in taken]
+        await self._set_status(pod, "nodeAllocatableResourceClaimStatuses", entries, NODE_ALLOCATABLE)
 
     async def bind(self, pod: Pod, node: str, version: str = "") -> None:
         """Bind the pod to the node; with a `version`, only while that is the pod's resourceVersion."""
-        meta = pod.metadata
-        body: Json = {
-            "apiVersion": "v1",
-            "kind": "Binding",
-            "metadata": {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid, "resourceVersion": version},
-            "target": {"apiVersion": "v1", "kind": "Node", "name": node},
-        }
-        await self._api.request("POST", PODS.object_path(pod.key, "binding"), body)
+        await self._api.request("POST", PODS.object_path(pod.key, "binding"), binding_of(pod, node, version))
 
     async def touch(self, pod: Pod) -> None:
         """Give an unbound pod a new resourceVersion, by the probe time of its condition PodScheduled."""
@@ -162,6 +150,14 @@ class KubePods:
             answer = await self._api.request("PATCH", path, body, content_type=STRATEGIC_PATCH)
             if answer["metadata"]["resourceVersion"] != version:
                 return
+
+    async def _set_status(self, pod: Pod, field: str, value: object, gate: str, query: str = "") -> None:
+        """Set a field that kubelet needs. The server drops it without an error where its feature gate is off."""
+        body: Json = {"metadata": {"uid": pod.metadata.uid}, "status": {field: value}}
+        stored = await _patch(self._api, PODS.object_path(pod.key, "status") + query, body)
+        if value and not (stored.get("status") or {}).get(field):
+            message = f"the API server dropped status.{field}; turn on the feature gate {gate} in the cluster"
+            raise ApiError(f"patch pods/status {pod.key}", 0, reason="FieldPruned", message=message)
 
 
 class KubeBindRequests:
@@ -197,6 +193,20 @@ async def _patch(api: Api, path: str, body: Json) -> Json:
             # What other verbs call a conflict: the object has another UID than the patch.
             raise ConflictError(error.action, error.code, reason=error.reason, message=error.message) from error
         raise
+
+
+def binding_of(pod: Pod, node: str, version: str = "") -> Json:
+    """Return the Binding of the pod to the node, with the queue that the pod is to keep."""
+    meta = pod.metadata
+    metadata: Json = {"name": meta.name, "namespace": meta.namespace, "uid": meta.uid, "resourceVersion": version}
+    if queue := kept_queue(pod):
+        metadata["annotations"] = {KEPT_QUEUE: queue}
+    return {
+        "apiVersion": "v1",
+        "kind": "Binding",
+        "metadata": metadata,
+        "target": {"apiVersion": "v1", "kind": "Node", "name": node},
+    }
 
 
 async def _get(api: Api, kind: type[T], key: ObjectKey) -> T:

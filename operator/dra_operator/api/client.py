@@ -7,15 +7,22 @@ from http import HTTPStatus
 import aiohttp
 import orjson
 
+from dra_access.connection import Connection
 from dra_kube.api import JSON, Json
 from dra_kube.errors import UnclearError, error_of
 from dra_kube.resources import Target
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.credentials import Access
+from dra_operator.api.sessions import new_session
 from dra_operator.metrics import API_REQUESTS
 
 CONNECTIONS = 64
 REQUEST_SECONDS = 10.0
+LONGEST_SECONDS = 60.0
+"""The API server's own limit."""
+BYTES_PER_SECOND = 8 * 1024
+"""A write gets a second more for so many bytes. The server abandons a write when its client does, so a large object
+would never be written under load: a PodGroup of 5,000 subgroups takes it seconds of CPU time."""
 CONNECT_SECONDS = 3.0
 WATCH_SECONDS = 120
 READS = RetryPolicy(attempts=2, backoff=Backoff(0.0, 0.0), repeated=(UnclearError,))
@@ -25,19 +32,14 @@ VERBS = {"GET": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DEL
 
 
 class HttpApi:
-    """`dra_kube.api.Api` over HTTP."""
+    """`dra_kube.api.Api` over HTTP, with connections of its own."""
 
-    def __init__(self, access: Access) -> None:
-        self._access = access
-        self._session = aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(limit=CONNECTIONS, ssl=access.tls()),
-            headers={"User-Agent": "dra-operator", **access.headers()},
-            cookie_jar=aiohttp.DummyCookieJar(),
-            timeout=aiohttp.ClientTimeout(total=REQUEST_SECONDS, sock_connect=CONNECT_SECONDS),
-        )
-        access.adopt(self._session)
+    def __init__(self, access: Access | Connection) -> None:
+        connection = access if isinstance(access, Connection) else access.connection
+        self._origin = connection.origin
+        self._session = new_session(connection, limit=CONNECTIONS, headers={"User-Agent": "dra-operator"})
         self.learn: Callable[[Json], None] = _ignore
-        """Called with the answer to every write."""
+        """Called with the answer to every write that was no dry run."""
 
     async def close(self) -> None:
         """Close every connection."""
@@ -58,7 +60,7 @@ class HttpApi:
         action = f"watch {Target.of(path).resource}"
         query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={WATCH_SECONDS}&resourceVersion={version}"
         timeout = aiohttp.ClientTimeout(total=WATCH_SECONDS + REQUEST_SECONDS, sock_connect=CONNECT_SECONDS)
-        url, rest = self._access.server + path + query, b""
+        url, rest = self._origin + path + query, b""
         try:
             async with self._session.get(url, headers={"Accept": accept}, timeout=timeout) as response:
                 if response.status >= HTTPStatus.BAD_REQUEST:
@@ -75,12 +77,14 @@ class HttpApi:
         target = Target.of(path)
         action = f"{VERBS[method]} {target.resource} {target.object}".strip()
         payload = None if body is None else orjson.dumps(body)
+        seconds = min(REQUEST_SECONDS + len(payload or b"") // BYTES_PER_SECOND, LONGEST_SECONDS)
         try:
             async with self._session.request(
                 method,
-                self._access.server + path,
+                self._origin + path,
                 data=payload,
                 headers={"Content-Type": content_type, "Accept": accept},
+                timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS),
             ) as response:
                 content = await response.read()
         except (aiohttp.ClientError, TimeoutError, OSError) as error:
@@ -90,7 +94,7 @@ class HttpApi:
         answer = _decoded(content)
         if response.status >= HTTPStatus.BAD_REQUEST:
             raise error_of(action, response.status, answer, response.headers)
-        if method not in {"GET", "DELETE"}:
+        if method not in {"GET", "DELETE"} and "dryRun=" not in path:
             self.learn(answer)
         return answer
 

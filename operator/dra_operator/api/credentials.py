@@ -1,16 +1,18 @@
-"""How this process reaches the API server, and as whom: credentials are read again while it runs."""
+"""How this process reaches the API server, and what it does when it is not let in."""
 
 import asyncio
-import logging
-import os
+import base64
 import ssl
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from pathlib import Path
+from typing import Protocol
 
 import aiohttp
 import kopf
-import yaml
 
+from dra_access.connection import Connection, connect
+from dra_access.entries import ClusterEntry, Context, UserEntry
+from dra_access.errors import NoAccessError as NoAccessError  # noqa: PLC0414  exported
 from dra_kube.retry import Backoff
 from dra_operator.logs import log
 from dra_operator.pacing import Clock
@@ -22,76 +24,104 @@ REFUSALS = Backoff(0.1, 10.0)
 
 _log = log("credentials")
 
-Reader = Callable[[], kopf.ConnectionInfo]
-Opener = Callable[[Mapping[str, str], ssl.SSLContext, Callable[[], None]], aiohttp.ClientSession]
-"""Opens a session for Kopf with these headers; the last argument is to be called when the server has taken them."""
+Reader = Callable[[], Connection | kopf.ConnectionInfo]
 
 
-class NoAccessError(Exception):
-    """There is no way to reach an API server; the text says what was looked for."""
+class Opener(Protocol):
+    """Opens a session for Kopf."""
+
+    def __call__(
+        self, headers: Mapping[str, str], tls: None, accepted: Callable[[], None], /, *, connection: Connection
+    ) -> aiohttp.ClientSession:
+        """Return a session that follows the connection; `accepted` is to be called when the server has let it in."""
+        ...
+
+
+def open_connection(kubeconfig: Path | None = None, context: str = "") -> Connection:
+    """Return the first of: the named kubeconfig, KUBECONFIG, the pod's service account, the default kubeconfig.
+
+    This is the order of controller-runtime. Raises `NoAccessError`.
+    """
+    return connect(str(kubeconfig or ""), context, prefer_pod=True)
 
 
 def read_credentials() -> kopf.ConnectionInfo:
-    """Return the first of: the file in KUBECONFIG, the pod's service account, the default kubeconfig.
+    """Return the present credentials for one of Kopf's own logins, which knows no server name and renews nothing.
 
-    This is the order of controller-runtime. Exec plug-ins are run, except in a pod: there the official client, which
-    runs them, prefers the service account. Raises `NoAccessError`.
+    Raises `NoAccessError`.
     """
-    settings = kopf.OperatorSettings()
-    found = None if os.environ.get("KUBECONFIG") else kopf.login_with_service_account(settings=settings)
-    if found is not None:
-        return replace(found, server=_in_cluster_server() or found.server)
-    try:
-        found = kopf.login_with_kubeconfig(settings=settings)
-        if found is not None and not _has_secret(found):
-            found = kopf.login_via_client(settings=settings, logger=logging.getLogger(__name__))
-    except (OSError, LookupError, TypeError, ValueError, AttributeError, yaml.YAMLError, kopf.LoginError) as error:
-        # Kopf takes its shape for granted.
-        raise NoAccessError(f"the kubeconfig cannot be used: {error}") from error
-    if found is None:
-        raise NoAccessError("no service account and no kubeconfig: set KUBECONFIG or run in a pod")
-    return found
+    connection = open_connection()
+    credentials = connection.credentials()
+
+    class Info(kopf.ConnectionInfo):
+        def as_ssl_context(self) -> ssl.SSLContext:
+            return credentials.tls
+
+    scheme, _, token = dict(credentials.headers).get("Authorization", "").partition(" ")
+    return Info(server=connection.server, scheme=scheme or None, token=token or None)
 
 
 class Access:
-    """The present credentials, and a session with them. A changed token is taken over without closing anything."""
+    """The connection of the process. Every session takes changed credentials over, without being closed."""
 
-    def __init__(self, open_session: Opener, *, clock: Clock, read: Reader = read_credentials) -> None:
+    def __init__(self, open_session: Opener, *, clock: Clock, read: Reader = open_connection) -> None:
         self._open_session = open_session
         self._clock = clock
         self._read = read
-        self._current: kopf.ConnectionInfo | None = None
-        self._sessions: list[aiohttp.ClientSession] = []
+        self._connection: Connection | None = None
+        self._adopted: list[aiohttp.ClientSession] = []
         self._refused_since: float | None = None
         self._refusals = 0
         self._logins = 0
 
     @property
+    def connection(self) -> Connection:
+        """Known after `find`."""
+        if self._connection is None:
+            raise NoAccessError("the credentials were not read yet")
+        return self._connection
+
+    @property
     def server(self) -> str:
         """The URL of the API server."""
-        return self._info().server.rstrip("/")
+        return self.connection.server
 
     def headers(self) -> Mapping[str, str]:
-        """Return the headers that authenticate a request."""
-        return self._info().as_http_headers()
+        """Return the headers that authenticate a request. Raises `NoAccessError`."""
+        return dict(self.connection.credentials().headers)
 
     def tls(self) -> ssl.SSLContext:
-        """Return a context that trusts the server, with our certificate if that is how we log in."""
-        return self._info().as_ssl_context()
+        """Return a context that trusts the server, with our certificate if we have one. Raises `NoAccessError`."""
+        return self.connection.credentials().tls
+
+    def find(self) -> None:
+        """Read the kubeconfig; no plugin runs yet. Raises `NoAccessError`."""
+        found = self._read()
+        if not isinstance(found, Connection):
+            found = Connection(_context_of(found), lambda: _context_of(self._read()))
+        self._connection = found
 
     def load(self) -> None:
-        """Read the credentials. Raises `NoAccessError`."""
-        self._current = self._read()
+        """Find the server unless it is known, and read the credentials, which waits for a plugin.
+
+        Raises `NoAccessError`.
+        """
+        if self._connection is None:
+            self.find()
+        self.connection.reread()
+
+    def close(self) -> None:
+        """End a login that is under way, which would keep the process alive."""
+        if self._connection is not None:
+            self._connection.close()
 
     async def log_in(self) -> kopf.AiohttpSession | None:
         """Return a session for Kopf, at first and whenever the server refused the last one; None to give up."""
         if self._logins and not await self.refused():
             return None
         self._logins += 1
-        session = self._open_session(self.headers(), self.tls(), self.accepted)
-        self._sessions[:] = [one for one in self._sessions if not one.closed]
-        self._sessions.append(session)
-        return kopf.AiohttpSession(server=self.server, aiohttp_session=session)
+        session = self._open_session({}, None, self.accepted, connection=self.connection)
+        return kopf.AiohttpSession(server=self.connection.origin, aiohttp_session=session)
 
     async def refused(self) -> bool:
         """Pause after a refusal, longer each time, and read the credentials again; False if it is no use any more."""
@@ -108,8 +138,8 @@ class Access:
         return True
 
     def adopt(self, session: aiohttp.ClientSession) -> None:
-        """Keep the token of one more session fresh."""
-        self._sessions.append(session)
+        """Keep the token of a session fresh that does not follow the connection itself."""
+        self._adopted.append(session)
 
     def accepted(self) -> None:
         """Record that the server has taken our credentials."""
@@ -117,7 +147,7 @@ class Access:
         self._refusals = 0
 
     async def run(self) -> None:
-        """Keep tokens fresh, until cancelled: those of service accounts change every hour or so."""
+        """Read the files until cancelled, so that no request has to wait for that."""
         while True:
             await asyncio.sleep(REFRESH_SECONDS)
             await self.refresh()
@@ -125,26 +155,36 @@ class Access:
     async def refresh(self) -> None:
         """Read the credentials again, and use them in every session from now on."""
         try:
-            self._current = await asyncio.to_thread(self._read)
+            credentials = await asyncio.to_thread(self.connection.reread)
         except NoAccessError as error:
             _log.warning("could not read the credentials again", error=str(error))
             return
-        for session in self._sessions:
-            session.headers.update(self.headers())
-
-    def _info(self) -> kopf.ConnectionInfo:
-        if self._current is None:
-            raise NoAccessError("the credentials were not read yet")
-        return self._current
+        for session in self._adopted:
+            session.headers.update(credentials.headers)
 
 
-def _in_cluster_server() -> str | None:
-    """The address that kubelet gives every pod. Kopf's name needs cluster DNS, whose pods may be waiting for a node."""
-    host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
-    if not host or not port:
-        return None
-    return f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
+def _context_of(info: Connection | kopf.ConnectionInfo) -> Context:
+    """Return what one of Kopf's own logins has found, for a program that reads its credentials that way."""
+    assert isinstance(info, kopf.ConnectionInfo)  # noqa: S101  a reader does not change its kind
 
+    def encoded(data: str | bytes | None) -> str:
+        text = data.decode() if isinstance(data, bytes) else data or ""
+        return base64.b64encode(text.encode()).decode() if "-----BEGIN" in text else text
 
-def _has_secret(info: kopf.ConnectionInfo) -> bool:
-    return bool(info.token or info.username or info.certificate_path or info.certificate_data)
+    cluster = ClusterEntry(
+        server=info.server,
+        certificate_authority=str(info.ca_path or ""),
+        certificate_authority_data=encoded(info.ca_data),
+        insecure_skip_tls_verify=bool(info.insecure),
+        proxy_url=info.proxy_url or "",
+    )
+    user = UserEntry(
+        token=info.token or "",
+        username=info.username or "",
+        password=info.password or "",
+        client_certificate=str(info.certificate_path or ""),
+        client_certificate_data=encoded(info.certificate_data),
+        client_key=str(info.private_key_path or ""),
+        client_key_data=encoded(info.private_key_data),
+    )
+    return Context(cluster=cluster, user=user, namespace=info.default_namespace or "")

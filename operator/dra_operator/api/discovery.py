@@ -1,9 +1,29 @@
-"""What the API server serves of the kinds that are watched."""
+"""What the API server serves of the kinds that are watched, and whether it is new enough."""
+
+import re
 
 from dra_kube.api import Api
-from dra_kube.errors import ApiError
+from dra_kube.errors import ApiError, MissingError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import BIND_REQUESTS, EVERY_KIND, NODES, PODS, WatchedKinds
+
+LEAST_VERSION = (1, 36)
+NEEDED = "Kubernetes {}.{} or newer is needed".format(*LEAST_VERSION)
+APPLY_CRDS = "run `dra install --crds | kubectl apply -f -`, or apply the CustomResourceDefinitions in crds/"
+
+
+async def too_old(api: Api) -> tuple[str, ...]:
+    """Return a line if the API server is, or emulates, an older version than is supported. Raises `ApiError`."""
+    try:
+        said = await api.request("GET", "/version")
+    except MissingError:
+        return ()
+    major, minor = (said.get(f"emulation{part}") or said.get(part.lower()) for part in ("Major", "Minor"))
+    # Managed clusters say "35+", and servers built without a version say nothing.
+    found = re.match(r"(\d+)\.(\d+)", f"{major}.{minor}")
+    if found is None or (int(found[1]), int(found[2])) >= LEAST_VERSION:
+        return ()
+    return (f"the API server acts as Kubernetes {found[0]}: {NEEDED}",)
 
 
 async def unserved(api: Api, kinds: WatchedKinds = EVERY_KIND) -> tuple[str, ...]:
@@ -43,5 +63,5 @@ async def _served(api: Api, root: str) -> set[str]:
 
 def _advice(resource: Resource) -> str:
     if resource is BIND_REQUESTS:
-        return ": apply the CustomResourceDefinitions in crds/"
-    return ": Kubernetes 1.36 or newer is needed" if resource not in {PODS, NODES} else ""
+        return f": {APPLY_CRDS}"
+    return f": {NEEDED}" if resource not in {PODS, NODES} else ""

@@ -6,16 +6,19 @@ error ends it, a request that hangs outlives the Lease, and it writes local time
 
 import asyncio
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Container
+from http import HTTPStatus
 
 import msgspec
 
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.resources import Resource
+from dra_operator.api_resources import POD_GROUPS
 from dra_operator.logs import log
 from dra_operator.metrics import LEADING
 from dra_operator.pacing import Clock, micro_timestamp
-from dra_operator.settings import Role, Settings
+from dra_operator.settings import DEFAULT_NAMESPACE, NodeClaimsMode, Role, Settings
 
 # Parts of the time for which others keep away after a renewal. The holder gives up well before anybody may take over.
 RENEW_PART = 2 / 3
@@ -25,9 +28,25 @@ RELEASE_SECONDS = 5.0
 _log = log("leader")
 
 
-def lease_name(role: Role) -> str:
+def lease_name(role: str) -> str:
     """Return the name of a role's Lease, which the role's rights are limited to."""
     return f"dra-{role}"
+
+
+def provider_role(provider: str) -> str:
+    """Return as what a provider leads that runs in a program of its own."""
+    return f"provider-{provider}"
+
+
+def has_work(role: Role, settings: Settings, served: Container[Resource]) -> bool:
+    """Whether a role does anything where these kinds are served; one that does not takes no Lease."""
+    if role is Role.NODECLAIMS:
+        return settings.nodeclaims is not NodeClaimsMode.OFF
+    return role is not Role.PODGROUPS or (settings.grouping and POD_GROUPS in served)
+
+
+class _NoPlaceError(ApiError):
+    """The namespace of the Leases is missing or being deleted."""
 
 
 class Seen(msgspec.Struct, frozen=True):
@@ -43,7 +62,7 @@ class Leadership:
     `changed` is called at every change that is announced.
     """
 
-    def __init__(self, role: Role, changed: Callable[[Role], None], clock: Clock) -> None:
+    def __init__(self, role: str, changed: Callable[[str], None], clock: Clock) -> None:
         self.role = role
         self.was_handed_over = True
         """Whether the last leader gave the Lease back. If not, writes of its own may still be on their way."""
@@ -75,8 +94,8 @@ class Leadership:
         if is_leading == self._is_leading:
             return
         self._is_leading = is_leading
-        LEADING.labels(self.role.value).set(is_leading)
-        _log.info("leading" if is_leading else "not leading", role=self.role.value)
+        LEADING.labels(str(self.role)).set(is_leading)
+        _log.info("leading" if is_leading else "not leading", role=str(self.role))
         self._changed(self.role)
 
 
@@ -92,6 +111,9 @@ class Election:
         self._clock = clock
         self._seen: Seen | None = None
         self._last_holder = ""
+        self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
+        self.problem = ""
+        """Why no replica can take the Lease, with the remedy; empty if nothing is known against it."""
         self._log = _log.bind(lease=self._name, identity=self._identity)
 
     @property
@@ -110,8 +132,9 @@ class Election:
                 async with asyncio.timeout(self._seconds * RENEW_PART / 2):
                     is_ours = await self._take_or_renew()
             except (ApiError, TimeoutError) as error:
-                self._log.warning("could not renew the lease", error=str(error) or "no answer")
+                self._failed(error)
             else:
+                self.problem, self._may_create_namespace = "", False
                 if is_ours:
                     if not self._leadership.is_leading:
                         self._leadership.was_handed_over = not self._last_holder
@@ -134,6 +157,18 @@ class Election:
                     pass
         except (ApiError, TimeoutError) as error:
             self._log.warning("could not release the lease", error=str(error) or "no answer")
+
+    def _failed(self, error: ApiError | TimeoutError) -> None:
+        if not isinstance(error, _NoPlaceError):
+            self._log.warning("could not renew the lease", error=str(error) or "no answer")
+            return
+        problem = (
+            f"no Lease can be created in namespace {self._namespace} ({error.message}): create the namespace, "
+            "name another by DRA_NAMESPACE, or set DRA_LEADER_ELECT=false for a single replica"
+        )
+        if problem != self.problem:
+            self._log.error("cannot lead", problem=problem)
+        self.problem = problem
 
     async def _give_back(self) -> bool:
         """Return whether the Lease is not ours any more. A renewal that stopping cut short may still be written."""
@@ -178,6 +213,35 @@ class Election:
             await self._api.request("POST", self._collection, lease)
         except ConflictError:
             return False
+        except ApiError as error:
+            if isinstance(error, MissingError) and await self._create_namespace():
+                return await self._create()
+            # A namespace that is being deleted refuses with the cause metadata.namespace.
+            if isinstance(error, MissingError) or "metadata.namespace" in error.causes:
+                raise _NoPlaceError(error.action, error.code, message=error.message) from error
+            raise
+        return True
+
+    async def _create_namespace(self) -> bool:
+        """Return whether the namespace is there now.
+
+        Outside a pod the Leases are where an installation has them, so that the two never lead side by side. Only that
+        namespace is created, and only at the start: another name may be a typo, and a later deletion is meant.
+        """
+        if not self._may_create_namespace:
+            return False
+        namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self._namespace}}
+        try:
+            await self._api.request("POST", "/api/v1/namespaces", namespace)
+        except ConflictError:
+            pass
+        except ApiError as error:
+            if error.code == HTTPStatus.FORBIDDEN:
+                return False
+            raise
+        else:
+            self._log.info("created the namespace of the Leases", namespace=self._namespace)
+        self._may_create_namespace = False
         return True
 
     async def _claim(self, lease: Json, spec: Json) -> bool:

@@ -6,11 +6,14 @@ import msgspec
 
 from dra_kube.api import Api, Json
 from dra_kube.resources import Resource
-from dra_operator.api.leases import lease_name
+from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
+from dra_operator.api.leases import lease_name, provider_role
 from dra_operator.api_resources import (
     BIND_REQUESTS,
     CLAIMS,
     CSI_NODES,
+    EVICTION_RECORDS,
+    HOLD_SETS,
     INSTANCE_TYPES,
     NODE_CLAIMS,
     NODE_POOLS,
@@ -28,10 +31,12 @@ from dra_operator.api_resources import (
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
 from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 LEADING = frozenset(Role)
 REVIEWS = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
+REVIEWS_OF_OTHERS = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
 
 
 class Permission(msgspec.Struct, frozen=True, kw_only=True):
@@ -73,31 +78,49 @@ def needed(settings: Settings, served: Iterable[Resource] = WATCHED) -> tuple[Pe
         wanted += _for_podgroups(watched_owners(settings.owner_kinds))
     if Role.KWOK in settings.roles and NODE_CLAIMS in watched:
         wanted += _for_kwok()
-    if settings.leader_elect:
-        lease = Permission(verb="create", group="coordination.k8s.io", resource="leases", namespace=settings.namespace)
-        wanted.append(lease)
-        # Only creation cannot be granted for one name.
-        wanted += [
-            msgspec.structs.replace(lease, verb=verb, name=lease_name(role))
-            for role in sorted(settings.roles & LEADING)
-            for verb in ("get", "update")
-        ]
-    return tuple(dict.fromkeys(wanted))
+    if Role.CLUSTER_API in settings.roles and NODE_CLAIMS in watched:
+        wanted += _for_cluster_api(settings)
+    return tuple(dict.fromkeys((*wanted, *_for_leases(settings, sorted(settings.roles & LEADING)))))
+
+
+def needed_by_provider(settings: Settings, provider: str, watched: Iterable[Resource]) -> tuple[Permission, ...]:
+    """Return what a program needs that runs the provider of that name, and no role."""
+    watches = (_on(resource, verb) for resource in watched for verb in ("list", "watch"))
+    return (*watches, *_for_launcher(), *_for_leases(settings, (provider_role(provider),)))
+
+
+def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
+    if not settings.leader_elect:
+        return []
+    lease = Permission(verb="create", group="coordination.k8s.io", resource="leases", namespace=settings.namespace)
+    # Only creation cannot be granted for one name.
+    names = map(lease_name, roles)
+    return [
+        lease,
+        *(msgspec.structs.replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
+    ]
 
 
 def _for_scheduler(settings: Settings, watched: frozenset[Resource]) -> list[Permission]:
     wanted = [_on(BIND_REQUESTS, verb) for verb in ("get", "create", "update", "delete")]
     wanted.append(_on(PODS, "patch", "status"))
+    wanted += [_on(HOLD_SETS, verb) for verb in ("create", "update", "delete") if HOLD_SETS in watched]
     wanted += [
         _on(resource, "update", "status") for resource in (QUEUES, QUEUE_USAGES, POD_GROUPS) if resource in watched
     ]
     wanted += [_on(resource, "patch", "status") for resource in watched if issubclass(resource.kind, KubernetesGroup)]
     if settings.eviction is EvictionMode.ON and POD_GROUPS in watched:
         wanted.append(_on(PODS, "create", "eviction"))
+    if settings.default_queue and QUEUES in watched:
+        wanted += [msgspec.structs.replace(_on(QUEUES, verb), name=DEFAULT_QUEUE) for verb in ("create", "patch")]
+    if EVICTION_RECORDS in watched:
+        wanted += [_on(EVICTION_RECORDS, verb) for verb in ("create", "update", "delete")]
     if settings.bind_requests is BindRequestsMode.DEVICES:
         wanted += [_on(PODS, "get"), _on(PODS, "create", "binding")]
-    if settings.nodeclaims is NodeClaimsMode.OWN and NODE_CLAIMS in watched:
+    if settings.nodeclaims.creates and NODE_CLAIMS in watched:
         wanted += [_on(PODS, "get"), *(_on(NODE_CLAIMS, verb) for verb in ("get", "create", "patch", "delete"))]
+        # For the blocking owner of a NodeClaim, under OwnerReferencesPermissionEnforcement.
+        wanted += [_on(NODE_POOLS, "update", "finalizers")] if NODE_POOLS in watched else []
         if settings.disruption:
             wanted += [_on(NODES, "get"), _on(NODES, "patch")]
     return wanted
@@ -110,10 +133,15 @@ def _for_nodeclaims(mode: NodeClaimsMode, watched: frozenset[Resource]) -> list[
     if NODE_CLAIMS not in watched or mode is NodeClaimsMode.PLAN:
         return wanted
     wanted += [_on(NODES, verb) for verb in ("get", "patch")]
-    if mode is NodeClaimsMode.OWN:
+    if mode.creates:
         wanted += [_on(NODE_CLAIMS, verb) for verb in ("patch", "delete")]
         wanted += [_on(NODE_CLAIMS, "patch", "status"), _on(PODS, "create", "eviction"), _on(PODS, "delete")]
+        # For the blocking owner of a Node, under OwnerReferencesPermissionEnforcement.
+        wanted += [_on(NODES, "delete"), _on(NODE_CLAIMS, "update", "finalizers")]
         wanted += [_on(NODE_POOLS, "patch", "status")] if NODE_POOLS in watched else []
+    else:
+        # To finish Karpenter's NodeClaims whose extended resource is served by DRA.
+        wanted.append(_on(NODE_CLAIMS, "patch", "status"))
     return wanted
 
 
@@ -122,9 +150,40 @@ def _for_podgroups(kinds: Iterable[OwnerKind]) -> list[Permission]:
     return [_on(POD_GROUPS, "create"), _on(POD_GROUPS, "patch"), *watches]
 
 
+def _for_launcher() -> list[Permission]:
+    wanted = [_on(NODE_CLAIMS, verb) for verb in ("get", "patch", "delete")] + [_on(NODE_CLAIMS, "patch", "status")]
+    return wanted + [_on(NODES, verb) for verb in ("get", "delete")]
+
+
+def _for_cluster_api(settings: Settings) -> list[Permission]:
+    wanted = [*_for_launcher(), Permission(verb="get", group="", resource="namespaces", name="kube-system")]
+    return wanted if settings.is_managed_elsewhere else wanted + needed_in_management_cluster(settings)
+
+
+def needed_in_management_cluster(settings: Settings) -> list[Permission]:
+    """Return what the role cluster-api needs where its Machines are."""
+    kinds, read = ClonedKind.all_of(settings.cluster_api_kinds), ("get", "list", "watch")
+    rules = [
+        (CORE_GROUP, "machinedeployments", read),
+        (CORE_GROUP, "machines", (*read, "create", "patch", "delete")),
+        *((kind.group, kind.template_plural, read) for kind in kinds),
+        *((kind.group, kind.plural, (*read, "create", "delete")) for kind in kinds),
+    ]
+    there, cluster = settings.cluster_api_namespace, settings.cluster_api_cluster
+    crd = Permission(verb="get", group="apiextensions.k8s.io", resource="customresourcedefinitions")
+    return [
+        Permission(verb="get", group=CORE_GROUP, resource="clusters", namespace=there, name=cluster),
+        *(
+            Permission(verb=verb, group=group, resource=plural, namespace=there)
+            for group, plural, verbs in rules
+            for verb in verbs
+        ),
+        *(msgspec.structs.replace(crd, name=kind.template_crd) for kind in kinds),
+    ]
+
+
 def _for_kwok() -> list[Permission]:
-    wanted = [_on(NODE_CLAIMS, "patch"), _on(NODE_CLAIMS, "patch", "status"), _on(NODE_CLAIMS, "delete")]
-    wanted += [_on(NODES, verb) for verb in ("get", "create", "delete")] + [_on(NODES, "patch", "status")]
+    wanted = [*_for_launcher(), _on(NODES, "create"), _on(NODES, "patch", "status")]
     wanted.append(_on(CSI_NODES, "create"))
     wanted += [_on(SLICES, verb) for verb in ("create", "update", "delete")]
     wanted += [_on(PODS, "delete"), _on(PODS, "patch", "status")]
@@ -134,14 +193,21 @@ def _for_kwok() -> list[Permission]:
 
 async def missing(api: Api, permissions: Iterable[Permission]) -> tuple[str, ...]:
     """Return a line for each permission that the API server would not grant. Raises `ApiError`."""
-    return tuple([f"no permission to {one}" for one in permissions if not await _is_granted(api, one)])
+    return tuple(f"no permission to {one}" for one in await denied(api, permissions))
+
+
+async def denied(
+    api: Api, permissions: Iterable[Permission], account: tuple[str, str] | None = None
+) -> list[Permission]:
+    """Return what the caller may not do, or the service account of this namespace and name. Raises `ApiError`."""
+    return [one for one in permissions if not await _is_granted(api, one, account)]
 
 
 def _on(resource: Resource, verb: str, subresource: str = "") -> Permission:
     return Permission(verb=verb, group=resource.group, resource=resource.plural, subresource=subresource)
 
 
-async def _is_granted(api: Api, permission: Permission) -> bool:
+async def _is_granted(api: Api, permission: Permission, account: tuple[str, str] | None) -> bool:
     attributes = {
         "verb": permission.verb,
         "group": permission.group,
@@ -155,4 +221,9 @@ async def _is_granted(api: Api, permission: Permission) -> bool:
         "kind": "SelfSubjectAccessReview",
         "spec": {"resourceAttributes": attributes},
     }
-    return bool((await api.request("POST", REVIEWS, review))["status"].get("allowed"))
+    if account is not None:
+        namespace, name = account
+        groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{namespace}"]
+        review["kind"] = "SubjectAccessReview"
+        review["spec"] |= {"user": f"system:serviceaccount:{namespace}:{name}", "groups": groups}
+    return bool((await api.request("POST", REVIEWS_OF_OTHERS if account else REVIEWS, review))["status"].get("allowed"))

@@ -3,12 +3,13 @@
 Watches are not expected to lose anything. What is found here is put right, counted and said in the log, and the kind
 is listed anew. It is the only way to tell a mute watch from a quiet one: a server sends no bookmark of a kind that
 does not change. So a watch without news is looked at sooner, and later each time that it turns out to be quiet.
+In between, a list of one object shows that it could be looked at. While lists fail, the process is not ready.
 """
 
 import asyncio
 import time
 from collections import Counter
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable
 from typing import NamedTuple
 
 from dra_kube.api import Api, Json
@@ -17,10 +18,11 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
 from dra_operator.watch.cache import Cache, version
-from dra_operator.watch.freshness import list_metadata
+from dra_operator.watch.freshness import NAMES_ONLY, list_metadata
 from dra_operator.watch.intake import Intake
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Clock, Watches
+from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import key_of
 
@@ -57,6 +59,7 @@ class Audit:
         self._api = api
         self._clock = clock
         self._quiet_seconds = quiet_seconds
+        self._pace = min(PACE_SECONDS, quiet_seconds / 2)
         self._looked: dict[Kind, float] = {}
         self._quiet_looks: Counter[Kind] = Counter()
         self._cache = cache
@@ -66,30 +69,56 @@ class Audit:
     async def run(self) -> None:
         """Look at every kind once a period, and at quiet ones sooner, until cancelled."""
         while True:
-            await asyncio.sleep(min(PACE_SECONDS, self._quiet_seconds / 2))
+            await asyncio.sleep(self._pace)
             for resource in self._watches.behind_own_writes(self._quiet_seconds):
                 _log.warning("a watch does not tell of own writes", kind=resource.name)
                 self._watches[resource.kind].expire()
-            # Together: each waits for what is only on its way, and one mute watch seldom comes alone.
-            await asyncio.gather(*map(self._look, self.due()))
+            for resource in self._watches.stalled(self._quiet_seconds):
+                _log.warning("an event has not reached its handler", kind=resource.name)
+                self._watches[resource.kind].expire()
+            await self.check()
 
-    async def _look(self, resource: Resource) -> None:
+    async def check(self) -> None:
+        """Compare the kinds that are due, and probe the other quiet ones."""
+        due = self.due()
+        probed = (one for one in self._watches.resources if one not in due and self._is_unchecked(one))
+        # Together: each waits for what is only on its way, and one mute watch seldom comes alone.
+        await asyncio.gather(
+            *(self._check(one, self.look_at(one)) for one in due),
+            *(self._check(one, self._api.request("GET", f"{one.path}?limit=1", accept=NAMES_ONLY)) for one in probed),
+        )
+
+    def _is_unchecked(self, resource: Resource) -> bool:
+        watch = self._watches[resource.kind]
+        since = self._clock() - max(watch.last_news, watch.last_check)
+        return watch.is_synced and not watch.failed_checks and since >= self._quiet_seconds
+
+    async def _check(self, resource: Resource, asking: Awaitable[object]) -> None:
+        watch = self._watches[resource.kind]
         try:
-            await self.look_at(resource)
+            await asking
         except ApiError as error:
-            _log.debug("could not compare", kind=resource.name, error=str(error))
+            _log.warning("a kind cannot be listed", kind=resource.name, error=str(error))
+            if self._clock() - watch.last_news >= self._quiet_seconds:
+                watch.checked(str(error))
+        else:
+            watch.checked()
 
     def due(self) -> tuple[Resource, ...]:
         """Return the kinds to look at now, and count on that being done."""
         now, found = self._clock(), []
         for resource in self._watches.resources:
-            kind, news = resource.kind, self._watches[resource.kind].last_news
+            watch = self._watches[resource.kind]
+            kind, news = resource.kind, watch.last_news
             last = self._looked.setdefault(kind, news)
             if news > last:
                 self._quiet_looks[kind] = 0
             pause = min(self._quiet_seconds * 2.0 ** min(self._quiet_looks[kind], 16), PERIOD_SECONDS)
             is_quiet = now - news >= self._quiet_seconds
-            if now - last >= (pause if is_quiet else PERIOD_SECONDS):
+            if watch.failed_checks:
+                if now - watch.last_check >= doubling_pause(watch.failed_checks, self._pace, self._quiet_seconds):
+                    found.append(resource)
+            elif now - last >= (pause if is_quiet else PERIOD_SECONDS):
                 self._looked[kind] = now
                 self._quiet_looks[kind] += is_quiet
                 found.append(resource)

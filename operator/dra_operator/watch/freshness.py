@@ -12,8 +12,10 @@ from urllib.parse import quote
 from dra_kube.api import Api, Json
 from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
+from dra_operator.api_resources import NODES
 from dra_operator.watch.cache import Cache, version
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.wire import InvalidObjectError, read_as
 
 NAMES_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
@@ -53,6 +55,17 @@ class Freshness:
         """Whether the cache knows all objects of a kind as they are now, or those of a field selector."""
         path = f"{resource.path}?fieldSelector={quote(selector)}" if selector else resource.path
         return all(self._is_seen(resource.kind, item) for item in await self._list(path) if includes(item))
+
+    async def has_node_of(self, claim: NodeClaim) -> bool:
+        """Whether the cache knows the node of the NodeClaim's machine as it is now, if there is one."""
+        provider_id = claim.status.provider_id
+        if not provider_id:
+            return True
+        if claim.status.node_name:
+            return await self.has(NODES, claim.status.node_name)
+        return await self.has_all(
+            NODES, includes=lambda node: (node.get("spec") or {}).get("providerID") == provider_id
+        )
 
     async def _list(self, path: str) -> list[Any]:
         if path not in self._lists:

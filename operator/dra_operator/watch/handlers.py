@@ -83,6 +83,9 @@ async def stop(memo: kopf.Memo, **_: Any) -> None:  # noqa: ANN401  whatever Kop
     """Take the operator down."""
     operator: Operator = memo["runtime"]
     await operator.stop()
+    if "stop_flag" in memo:
+        # After a signal, Kopf would wait five seconds for its own task that waits for this flag.
+        memo["stop_flag"].set()
     if operator.failure:
         raise kopf.PermanentError(operator.failure)
 

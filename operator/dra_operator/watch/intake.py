@@ -5,7 +5,7 @@ say what is wrong with it.
 """
 
 from collections import OrderedDict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Protocol
 
 from dra_kube.resources import Kind, Resource
@@ -17,9 +17,13 @@ from dra_operator.watch.cache import Cache, Novelty
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.formats import format_problems
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read_as
 
@@ -27,6 +31,8 @@ Raw = Mapping[str, Any]
 PodRefused = Callable[[Pod, str, str], None]
 
 INVALID_REASON = "InvalidObject"
+WITH_JSON = frozenset({BindRequest, NodeClaim, PodGroup})
+"""The kinds that have annotations with a format version."""
 MAX_REMEMBERED = 10_000
 # What is left of an unusable object so that what it holds is still known, the fullest first.
 PARTIAL_DECODES: Mapping[Kind, Sequence[Mapping[str, tuple[str, ...]]]] = {
@@ -142,6 +148,22 @@ class Intake:
         self._bad_input = bad_input
         self._listeners = listeners
 
+    def handle(self, kind: Kind, event: Raw) -> None:
+        """Take in an event from Kopf's handler, in the order in which the server sent those of its kind."""
+        for due in self._watches[kind].in_order(version_of(event["object"]), event):
+            self._observe_safely(kind, due["type"], due["object"])
+
+    def take_entries(self, kind: Kind, entries: Iterable[Raw]) -> None:
+        """Take in a page of a list."""
+        for raw in entries:
+            self._observe_safely(kind, None, raw)
+
+    def _observe_safely(self, kind: Kind, event: str | None, raw: Raw) -> None:
+        try:
+            self.observe(kind, event, raw)
+        except Exception:  # noqa: BLE001  whatever it is, it concerns this object alone
+            _log.exception("an event could not be taken in", kind=BY_KIND[kind].name)
+
     def observe(self, kind: Kind, event: str | None, raw: Raw) -> None:
         """Take in one watch event; its type is None for an entry of a list."""
         watch = self._watches[kind]
@@ -160,7 +182,8 @@ class Intake:
         kind = KINDS.get((str(answer.get("apiVersion")), str(answer.get("kind"))))
         if kind is None or kind not in self._watches or answer["metadata"].get("deletionTimestamp"):
             return
-        if self._watches[kind].learn(answer["metadata"]["uid"], version_of(answer)):
+        watch, version = self._watches[kind], version_of(answer)
+        if watch.is_under_way(version) or watch.learn(answer["metadata"]["uid"], version):
             self._take(kind, "MODIFIED", answer)
 
     def listed(self, resource: Resource, uids: frozenset[str]) -> None:
@@ -193,6 +216,13 @@ class Intake:
             value = rest
         novelty = self._cache.put_listed(value) if event is None else self._cache.put(value)
         if novelty is Novelty.NEWS:
+            for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():
+                _log.warning(
+                    "an annotation cannot be read",
+                    object=f"{kind.__name__} {key_of(value)}",
+                    path=path,
+                    problem=problem,
+                )
             for listener in self._listeners:
                 self._tell(listener.changed, value)
         return novelty

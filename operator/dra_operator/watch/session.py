@@ -1,47 +1,72 @@
 """HTTP sessions for Kopf that report their lists and watches to `dra_operator.watch.watches`.
 
-Kopf accepts a session of the operator's own (`kopf.AiohttpSession`). Its responses decode lists with orjson, several
-times faster than Kopf would, and note what was listed; of watches they note versions, bookmarks and signs of life, and
-pass whole lines on, but for the echoes of own writes: Kopf takes longer over an event than everything else here.
-A kind with a `shortcut` skips Kopf's workers for the same reason: Kopf gets empty pages and bookmarks instead.
+Kopf accepts a session of the operator's own (`kopf.AiohttpSession`). Every event of a watch goes on to Kopf and its
+handlers without its managed fields; only the echoes of own writes do not, whose content is known already. Versions,
+bookmarks and signs of life are noted on the way. A list is taken in a page at a time: Kopf would start a task for each
+entry.
 """
 
 import asyncio
-import re
 import ssl
-from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from http import HTTPStatus
 from types import SimpleNamespace
 from typing import Any
 
 import aiohttp
+import msgspec
 import orjson
 from aiohttp.connector import Connection
 
+from dra_access.connection import Connection as ApiConnection
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Resource
+from dra_operator.api.sessions import new_session
 from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
 from dra_operator.metrics import WATCH_EVENTS
-from dra_operator.watch.watches import Shortcut, Watch, Watches
+from dra_operator.watch.watches import Watch, Watches
 
-ERROR = b'{"type":"ERROR"'
-BOOKMARK = b'{"type":"BOOKMARK"'
-GONE = b'"code":410'
+CHANGES = frozenset({"ADDED", "MODIFIED", "DELETED"})
+MANAGED = b'"managedFields":'
 GONE_LINE = b'{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n'
-BOOKMARK_LINE = BOOKMARK + b',"object":{"metadata":{"resourceVersion":"%d"}}}'
-VERSION = re.compile(rb'"resourceVersion":"(\d+)"')
 # What Kopf would answer by stopping the operator, a reconnection mends; not in a tight loop though.
 ERROR_PAUSE = 1.0
 
 _log = log("session")
 
 
+class _Metadata(msgspec.Struct, frozen=True, rename="camel"):
+    resource_version: str | None = None
+    managed_fields: msgspec.Raw = msgspec.Raw()
+
+
+class _Object(msgspec.Struct, frozen=True):
+    metadata: _Metadata = _Metadata()
+    code: object = None
+
+
+class _Line(msgspec.Struct, frozen=True):
+    """As much of a watch event as is noted here."""
+
+    type: str = ""
+    object: _Object = _Object()
+
+
+_LINES = msgspec.json.Decoder(_Line)
+
+
 def open_session(
-    watches: Watches, headers: Mapping[str, str], tls: ssl.SSLContext, accepted: Callable[[], None]
+    watches: Watches,
+    headers: Mapping[str, str],
+    tls: ssl.SSLContext | None,
+    accepted: Callable[[], None],
+    *,
+    connection: ApiConnection | None = None,
 ) -> aiohttp.ClientSession:
     """Return a session for Kopf's lists and watches; `accepted` is called when the server has taken the credentials.
 
-    The headers of the session may be changed while it is in use.
+    A `connection` decides on TLS, proxy and credentials, request by request.
     """
 
     class ObservedResponse(_Response):
@@ -56,12 +81,10 @@ def open_session(
             watches[resource.kind].attempted()
 
     trace.on_request_start.append(requested)
-    return aiohttp.ClientSession(
-        connector=aiohttp.TCPConnector(limit=0, ssl=tls),
-        headers=headers,
-        response_class=ObservedResponse,
-        trace_configs=[trace],
-    )
+    options: dict[str, Any] = {"headers": headers, "response_class": ObservedResponse, "trace_configs": [trace]}
+    if connection is not None:
+        return new_session(connection, limit=0, **options)
+    return aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0, ssl=tls or True), **options)
 
 
 class _Response(aiohttp.ClientResponse):
@@ -106,15 +129,15 @@ class _Response(aiohttp.ClientResponse):
         metadata = page.get("metadata") or {}
         for item in items:
             item["metadata"].pop("managedFields", None)
-        shortcut = watch.shortcut if watch.is_level else None
         watch.page(
             ((item["metadata"]["uid"], version_of(item)) for item in items),
             version_of(page),
             first="continue" not in self.url.query,
             last=not metadata.get("continue"),
         )
-        if shortcut is not None:
-            page["items"] = [item for item in items if not _is_taken(shortcut, {"type": None, "object": item})]
+        if watch.take_entries is not None:
+            watch.take_entries(items)
+            page["items"] = []
         return page
 
     def _watch(self) -> Watch | None:
@@ -163,66 +186,56 @@ class _Stream:
         rest = b""
         async for chunk in self._stream.iter_chunked(size):
             self._observed.spoke()
-            lines, newline, rest = (rest + chunk).rpartition(b"\n")
-            if not newline:
-                continue
-            kept = list(self._for_kopf(lines.split(b"\n")))
-            if kept and (failure := _failure(kept[-1])):
-                # Or Kopf would resume from before the events that were taken in, and they would come again.
-                yield b"".join(line + newline for line in kept[:-1])
+            *lines, rest = (rest + chunk).split(b"\n")
+            kept, failure = self._for_kopf(lines)
+            if kept:
+                yield b"\n".join(kept) + b"\n"
+            if failure:
                 _log.warning("the server ended a watch", kind=self._observed.resource.name, answer=failure)
                 await asyncio.sleep(ERROR_PAUSE)
                 raise aiohttp.ClientPayloadError(failure)
-            if kept:
-                yield b"\n".join(kept) + newline
 
-    def _for_kopf(self, lines: Iterable[bytes]) -> Iterator[bytes]:
-        """Yield what Kopf has to read; it resumes a watch from the version of the last line."""
-        watch, skipped = self._observed, 0
+    def _for_kopf(self, lines: list[bytes]) -> tuple[list[bytes], str]:
+        """Return what Kopf has to read, and the error that ends the watch unless that is an expired version."""
+        kept: list[bytes] = []
         for line in lines:
-            # Nothing overtakes what Kopf is still delivering, such as the entries of a list.
-            shortcut = watch.shortcut if watch.is_level else None
-            if not self._goes_on(line):
-                continue
-            # A watch is level no longer if the line was a change, and not a bookmark or an error.
-            if shortcut is not None and not watch.is_level and _is_taken(shortcut, orjson.loads(line)):
-                skipped = watch.progress
-                continue
-            if skipped:
-                yield BOOKMARK_LINE % skipped
-                skipped = 0
-            yield line
-        if skipped:
-            yield BOOKMARK_LINE % skipped
+            event = _decoded(line)
+            if event.type == "ERROR" and event.object.code != HTTPStatus.GONE:
+                return kept, line[:500].decode(errors="replace")
+            if self._goes_on(event):
+                kept.append(_slimmed(line, event))
+        return kept, ""
 
-    def _goes_on(self, line: bytes) -> bool:
-        found = None if line.startswith(ERROR) else VERSION.search(line)
-        if found is None:
-            return True
-        if line.startswith(BOOKMARK):
-            self._observed.bookmark(int(found[1]))
-            return True
-        if self._observed.changed(int(found[1])):
-            return True
-        WATCH_EVENTS.labels(self._observed.resource.name, "echo").inc()
-        return False
+    def _goes_on(self, event: _Line) -> bool:
+        version = _number(event.object.metadata.resource_version)
+        if event.type == "BOOKMARK":
+            self._observed.bookmark(version)
+        elif version and event.type in CHANGES and not self._observed.changed(version):
+            WATCH_EVENTS.labels(self._observed.resource.name, "echo").inc()
+            return False
+        return True
 
 
-def _is_taken(shortcut: Shortcut, event: Mapping[str, Any]) -> bool:
+def _decoded(line: bytes) -> _Line:
     try:
-        shortcut(event)
-    except Exception:  # noqa: BLE001  it would end the watch; Kopf delivers the event again
-        _log.exception("an event could not be taken in")
-        return False
-    return True
+        return _LINES.decode(line)
+    except msgspec.DecodeError:
+        return _Line()
 
 
-def _failure(line: bytes) -> str:
-    """Return what a server says that ends a watch, if that is not simply that its version is too old."""
-    return line[:500].decode(errors="replace") if line.startswith(ERROR) and GONE not in line else ""
+def _slimmed(line: bytes, event: _Line) -> bytes:
+    """Cut out the managed fields, which nobody reads and which take Kopf as long to decode as all the rest."""
+    managed = bytes(event.object.metadata.managed_fields)
+    return line.replace(MANAGED + managed, MANAGED + b"[]", 1) if managed else line
+
+
+def _number(version: str | None) -> int:
+    return int(version) if version and version.isdecimal() else 0
 
 
 def version_of(raw: Mapping[str, Any]) -> int:
     """Return the resource version of a plain object or list as a number; 0 where it has none."""
-    text = (raw.get("metadata") or {}).get("resourceVersion") or "0"
-    return int(text) if text.isdecimal() else 0
+    return _number((raw.get("metadata") or {}).get("resourceVersion"))
+
+
+keep_old_names(__name__)

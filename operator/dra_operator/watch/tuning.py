@@ -8,7 +8,8 @@ import kopf
 from dra_operator.settings import SettingsError
 
 CHUNK = 500
-IDLE_SECONDS = 0.05
+IDLE_SECONDS = 2.0
+"""Kopf keeps an object's task for so long. A pod's events come in bursts, and a new task is a fifth of an event."""
 # A watch is opened anew every so often, so that one that is only half there is noticed. Two seconds before the end the
 # server sends a bookmark, but none where nothing has changed since the watch began.
 WATCH_SECONDS = 25
@@ -74,6 +75,8 @@ def tune(settings: kopf.OperatorSettings) -> None:
     settings.peering.standalone = True
     settings.queueing.idle_timeout = IDLE_SECONDS
     settings.queueing.exit_timeout = 1.0
+    # The session counts on a list before each watch.
+    settings.watching.initial_streaming = False
     settings.watching.chunk_size = CHUNK
     settings.watching.server_timeout = WATCH_SECONDS
     settings.watching.inactivity_timeout = SILENT_SECONDS

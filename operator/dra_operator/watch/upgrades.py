@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
-from dra_operator.api.discovery import optional, unserved
+from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api_resources import EVERY_KIND, WatchedKinds
 from dra_operator.logs import log
 
@@ -44,6 +44,8 @@ class Upgrades:
         self._times = 0
         self.problems: tuple[str, ...] = ()
         """A line for each kind that the cluster has to serve, and does not serve at present."""
+        self.outdated: tuple[str, ...] = ()
+        """A line if the API server is too old. What works with it goes on."""
 
     @property
     def pause(self) -> float:
@@ -61,8 +63,15 @@ class Upgrades:
             except ApiError as error:
                 _log.debug("cannot ask what is served", error=str(error))
 
+    def take_version(self, outdated: tuple[str, ...]) -> None:
+        """Take what `too_old` has returned."""
+        if outdated and outdated != self.outdated:
+            _log.error("the API server is too old", problems=outdated)
+        self.outdated = outdated
+
     async def look(self) -> None:
         """Ask once. Raises `ApiError`."""
+        self.take_version(await too_old(self._api))
         lines = await unserved(self._api, self._kinds)
         if lines != self.problems:
             _tell(lines)

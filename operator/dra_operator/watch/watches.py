@@ -1,19 +1,25 @@
 """The state of each watch: whether its kind was listed, its resource version, and its last sign of life.
 
 Kopf delivers events object by object, each object in a task of its own, and tells nobody about lists, bookmarks and
-silence. `dra_operator.watch.session` reads those off the wire and records them here; the event handlers ask `admit`,
-which also puts right what per-object delivery can bring out of order: what a list has overtaken is not told again.
+silence. `dra_operator.watch.session` reads those off the wire and records them here. What per-object delivery brings
+out of order is put right: `in_order` restores the order of the wire, and `admit` refuses what a list has overtaken.
 """
 
-from collections.abc import Callable, Iterable, Mapping
+from collections import OrderedDict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import WATCHED
 
 Listed = Callable[[Resource, frozenset[str]], None]
-Shortcut = Callable[[Mapping[str, Any]], None]
+Raw = Mapping[str, Any]
 Clock = Callable[[], float]
+BLIND_CHECKS = 2
+"""One list may fail by chance."""
+BATCH = 32
+"""So many events are gathered while more are on their way: each one alone would wake the scheduling thread."""
 
 
 def _nothing() -> None:
@@ -24,6 +30,7 @@ class Watch:
     """The state of one kind's watch. Resource versions are numbers, comparable since Kubernetes 1.35."""
 
     __slots__ = (
+        "_awaited",
         "_clock",
         "_close",
         "_first_known",
@@ -35,25 +42,34 @@ class Watch:
         "_sent",
         "_uids",
         "_unhandled",
+        "_unhandled_since",
         "_unseen",
+        "failed_checks",
         "is_mute",
         "last_attempt",
+        "last_check",
+        "last_failure",
         "last_news",
         "last_word",
         "lists",
         "resource",
-        "shortcut",
+        "take_entries",
     )
 
     def __init__(self, resource: Resource, clock: Clock, on_listed: Listed) -> None:
         self.resource = resource
-        self.shortcut: Shortcut | None = None
-        """Takes in a decoded event straight from the wire, in the place of Kopf's handler."""
+        self.take_entries: Callable[[Sequence[Raw]], None] | None = None
+        """Takes in a page of a list at once; without it, Kopf delivers the entries one by one."""
         self.lists = 0
         self.last_word = self.last_attempt = self.last_news = clock()
         """`last_news` is the time of the last list, event or bookmark: that a watch was accepted is none."""
         self.is_mute = False
         """Whether it has missed something that happened on the server, and was not listed anew since."""
+        self.last_check = self.last_news
+        """When the server was last asked whether the kind can be listed."""
+        self.failed_checks = 0
+        """How often in a row it could not be since the last news; `last_failure` says why."""
+        self.last_failure = ""
         self._close: Callable[[], None] = _nothing
         self._clock = clock
         self._on_listed = on_listed
@@ -61,8 +77,10 @@ class Watch:
         self._uids: set[str] = set()
         self._unseen: dict[str, int] = {}
         self._list_version = 0
-        # In the order of the wire, so the first is the oldest.
-        self._unhandled: dict[int, None] = {}
+        # By version in the order of the wire, each with its event once Kopf has delivered that.
+        self._unhandled: OrderedDict[int, list[Raw]] = OrderedDict()
+        self._awaited: set[int] = set()
+        self._unhandled_since = 0.0
         # Versions that the answers to own writes have brought before the watch did, with the UIDs of their objects.
         self._known: dict[int, str] = {}
         self._first_known = 0.0
@@ -104,6 +122,11 @@ class Watch:
         self.is_mute = True
         self._close()
 
+    def checked(self, failure: str = "") -> None:
+        """Record that the kind was listed beside the watch, or why it could not be."""
+        self.last_check, self.last_failure = self._clock(), failure
+        self.failed_checks = self.failed_checks + 1 if failure else 0
+
     def page(self, entries: Iterable[tuple[str, int]], version: int, *, first: bool, last: bool) -> None:
         """Record one page of a list: UID and resource version of its objects, and the version of the list.
 
@@ -124,6 +147,7 @@ class Watch:
         uids, self._uids = newer.union(self._uids), set()
         self._is_listing = self.is_mute = False
         self._unhandled.clear()
+        self._awaited.clear()
         self._list_version = self._sent = version
         self.lists += 1
         self._on_listed(self.resource, uids)
@@ -138,8 +162,35 @@ class Watch:
         if self._known.pop(version, None) is not None:
             self._first_known = self._clock()
             return False
-        self._unhandled[version] = None
+        if not self._unhandled:
+            self._unhandled_since = self.last_news
+        if not self._unhandled.setdefault(version, []):
+            self._awaited.add(version)
         return True
+
+    def in_order(self, version: int, event: Raw) -> Iterator[Raw]:
+        """Take an event from its handler, and yield those whose turn it is: in batches, and none before an earlier one.
+
+        The order in which pods arrive decides their turn, and a name is free only when its last object has gone.
+        """
+        if version not in self._unhandled:
+            yield event
+            return
+        self._unhandled[version].append(event)
+        self._awaited.discard(version)
+        if self._awaited and len(self._unhandled) - len(self._awaited) < BATCH:
+            return
+        while self._unhandled and next(iter(self._unhandled)) not in self._awaited:
+            self._unhandled_since = self._clock()
+            yield from self._unhandled.popitem(last=False)[1]
+
+    def is_under_way(self, version: int) -> bool:
+        """Whether the event of this version was read and is not taken in yet, so that no later one is either."""
+        return version in self._unhandled
+
+    def is_stalled(self, seconds: float) -> bool:
+        """Whether the next event has not reached its handler for so long. Kopf drops events after errors of its own."""
+        return bool(self._unhandled) and not self.is_mute and self._clock() - self._unhandled_since >= seconds
 
     def learn(self, uid: str, version: int) -> bool:
         """Return whether the answer to an own write is ahead of the watch; its echo is held back then.
@@ -164,7 +215,7 @@ class Watch:
 
     def _has_news(self) -> None:
         self.spoke()
-        self.last_news = self.last_word
+        self.last_news, self.failed_checks = self.last_word, 0
 
     def admit(self, event: str | None, uid: str, version: int) -> bool:
         """Return whether an event that reached its handler says something new; `event` is None for list entries."""
@@ -174,6 +225,7 @@ class Watch:
             del self._unseen[uid]
             return True
         self._unhandled.pop(version, None)
+        self._awaited.discard(version)
         return version > self._list_version
 
 
@@ -231,11 +283,23 @@ class Watches:
         """The kinds whose watch has not told of writes of this process for so long."""
         return tuple(watch.resource for watch in self._watches.values() if watch.waits_for_echo(seconds))
 
+    def stalled(self, seconds: float) -> tuple[Resource, ...]:
+        """The kinds of which an event was read and has not reached its handler for so long."""
+        return tuple(watch.resource for watch in self._watches.values() if watch.is_stalled(seconds))
+
     def mute(self) -> tuple[str, ...]:
         """The kinds whose watch has missed something, until they are listed anew."""
         return tuple(watch.resource.name for watch in self._watches.values() if watch.is_mute)
+
+    def blind(self) -> tuple[tuple[str, str], ...]:
+        """The kinds of which neither the watch nor lists say anything, each with the error of its last list."""
+        failing = (watch for watch in self._watches.values() if watch.failed_checks >= BLIND_CHECKS)
+        return tuple((watch.resource.name, watch.last_failure) for watch in failing)
 
     def abandoned(self, seconds: float) -> tuple[str, ...]:
         """The kinds that nobody even asks for any more."""
         since = self._clock() - seconds
         return tuple(watch.resource.name for watch in self._watches.values() if watch.last_attempt < since)
+
+
+keep_old_names(__name__)

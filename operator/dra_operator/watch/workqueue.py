@@ -29,7 +29,8 @@ class WorkQueue(Generic[K]):
         self._waiting: set[K] = set()
         self._busy: set[K] = set()
         self._again: set[K] = set()
-        self._timers: dict[K, asyncio.TimerHandle] = {}
+        # With their times: uvloop's handle for a pause under a millisecond has no `when`.
+        self._timers: dict[K, tuple[float, asyncio.Handle]] = {}
         self._failures: dict[K, int] = {}
 
     def __len__(self) -> int:
@@ -50,25 +51,24 @@ class WorkQueue(Generic[K]):
         """Have the key looked at after a pause, at the latest: an earlier time that is set already stays."""
         loop = asyncio.get_running_loop()
         when = loop.time() + max(0.0, seconds)
-        before = self._timers.get(key)
-        if before is not None:
-            if before.when() <= when:
+        if key in self._timers:
+            before, timer = self._timers[key]
+            if before <= when:
                 return
-            before.cancel()
-        self._timers[key] = loop.call_at(when, self._due, key)
+            timer.cancel()
+        self._timers[key] = (when, loop.call_at(when, self._due, key))
 
     def forget(self, key: K) -> None:
         """Look at the key at no set time any more: its object is gone."""
         self._failures.pop(key, None)
-        timer = self._timers.pop(key, None)
-        if timer is not None:
-            timer.cancel()
+        if key in self._timers:
+            self._timers.pop(key)[1].cancel()
 
     def clear(self) -> None:
         """Let everything go that waits; what is being looked at is not interrupted."""
         while not self._ready.empty():
             self._ready.get_nowait()
-        for timer in self._timers.values():
+        for _, timer in self._timers.values():
             timer.cancel()
         for kept in (self._waiting, self._again, self._timers, self._failures):
             kept.clear()

@@ -286,7 +286,7 @@ def _exhausted(wish: DeviceCriteria, board: SearchSpace) -> tuple[int, int]:
     for _, pool, free_devices in board.pools:
         usable = pool.verdict(wish).usable
         exhausted += (usable & free_devices.exhausted).bit_count()
-        full += (usable & free_devices.free & pool.shareable & ~pool.available(wish, free_devices)).bit_count()
+        full += (usable & free_devices.free & pool.shareable & ~pool.available_for(wish, free_devices)).bit_count()
     return exhausted, full
 
 

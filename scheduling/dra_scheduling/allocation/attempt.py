@@ -5,6 +5,7 @@ from itertools import chain
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.allocation_refusals import capacity_short, counters_short, no_choice, too_few
 from dra_scheduling.allocation.claim_requests import ConstraintRule
 from dra_scheduling.allocation.constraints import AdminOrNormal, Constraint, GoTogether
@@ -310,3 +311,6 @@ class _Renumbered:
     def gave_back(self, demand: int, device: int) -> None:
         """Pass on that it led nowhere."""
         self._watcher.gave_back(self._part[demand], device)
+
+
+keep_old_names(__name__)

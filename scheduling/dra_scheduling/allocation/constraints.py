@@ -3,6 +3,8 @@
 from collections.abc import Hashable, Iterable
 from typing import Protocol
 
+from dra_deprecated.old_places import keep_old_names
+
 
 class Constraint(Protocol):
     """A rule over the devices of some requests: taking one narrows what may follow, rewinding undoes the last one."""
@@ -260,3 +262,6 @@ def _union(groups: Iterable[int]) -> int:
     for group in groups:
         mask |= group
     return mask
+
+
+keep_old_names(__name__)

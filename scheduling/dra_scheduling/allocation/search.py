@@ -28,6 +28,7 @@ from typing import Protocol
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.constraints import AdminOrNormal, Constraint, equivalent
 from dra_scheduling.allocation.deadline import IsLate, never
 
@@ -334,3 +335,6 @@ def _twins_ahead(demands: Sequence[Demand]) -> list[tuple[int, ...]]:
         tuple(sorted({later.twin for later in demands[index + 1 :] if NO_TWIN < later.twin <= index}))
         for index in range(len(demands))
     ]
+
+
+keep_old_names(__name__)

@@ -76,7 +76,7 @@ class SearchSpace:
         if found is None:
             found = 0
             for offset, pool, free_devices in self.pools:
-                found |= pool.available(wish, free_devices) << offset
+                found |= pool.available_for(wish, free_devices) << offset
             self._available[wish] = found
         return found
 

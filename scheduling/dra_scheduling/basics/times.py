@@ -2,6 +2,7 @@
 
 import re
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache
 
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 _PART = re.compile(r"(\d+\.?\d*|\.\d+)(ns|us|\N{MICRO SIGN}s|\N{GREEK SMALL LETTER MU}s|ms|s|m|h)", re.ASCII)
@@ -18,11 +19,18 @@ _NANOSECONDS = {
 _MOST_NANOSECONDS = 2**63 - 1
 """What a duration of Go holds, 292 years."""
 _LONGEST_TEXT = 256
+_FIRST_SECOND, _LAST_SECOND = -62_135_596_800, 253_402_300_799
+"""Of the years 1 and 9999. A number in a stored object may lie beyond them."""
 
 
 def seconds_of(time: str) -> float:
     """Return the seconds since 1970 of RFC 3339 text; 0 for what is none, such as a time that was never set."""
-    if len(time) > _LONGEST_TEXT or _TIME.fullmatch(time) is None:
+    return _parsed(time) if time and len(time) <= _LONGEST_TEXT else 0.0
+
+
+@lru_cache(maxsize=4_096)
+def _parsed(time: str) -> float:
+    if _TIME.fullmatch(time) is None:
         return 0.0
     try:
         return datetime.fromisoformat(time).timestamp()
@@ -32,6 +40,7 @@ def seconds_of(time: str) -> float:
 
 def time_of(seconds: float) -> str:
     """Return the RFC 3339 text, in UTC and whole seconds, rounded up: what is due then is due."""
+    seconds = min(max(seconds, _FIRST_SECOND), _LAST_SECOND)
     moment = datetime(1970, 1, 1, tzinfo=UTC) + timedelta(seconds=-int(-seconds // 1))
     return moment.strftime("%Y-%m-%dT%H:%M:%SZ")
 

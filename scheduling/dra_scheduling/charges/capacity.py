@@ -10,14 +10,16 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.claim_validation import class_selector_texts
 from dra_scheduling.basics.mappings import add_count, exchange
+from dra_scheduling.charges.barriers import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, drawn_from_cards, extended_names_of
 from dra_scheduling.devices import PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.indexed_slice import Reach
+from dra_scheduling.devices.ledger import Charge
+from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.devices.selections import DeviceCriteria, selection, wish
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.model.ids import PoolKey
-from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
 from dra_scheduling.state.node_state import NodeState
@@ -38,11 +40,7 @@ class _Card(NamedTuple):
 class _NodeCapacity(NamedTuple):
     own: Amounts = NO_AMOUNTS
     views: tuple[ResourceView, ...] = ()
-
-
-def has_capacity(node: Node) -> bool:
-    """Whether the node counts: it is initialized, and not reported as anything but Ready."""
-    return not node.is_being_set_up and (node.ready is None or node.ready.status == "True")
+    barrier: NodeBarrier = OPEN
 
 
 class Capacity:
@@ -53,14 +51,16 @@ class Capacity:
     ) -> None:
         self.pools = pools
         self.total: dict[str, int] = {}
+        self.behind: dict[NodeBarrier, dict[str, int]] = {}
+        """The parts of the total that are on cordoned or tainted nodes."""
         self._measure, self._nodes = measure, nodes
         self._wishes = {resource: tuple(wishes_of(resource, classes)) for resource in measure.resources}
         self._touched = set(nodes)
         self._by_node: dict[str, _NodeCapacity] = {}
         # Counted in two steps, so that a pool which thousands of nodes reach is walked once.
-        self._viewers: dict[ResourceView, int] = {}
+        self._viewers: dict[ResourceView, dict[NodeBarrier, int]] = {}
         self._cards_in: dict[ResourceView, frozenset[_Card]] = {}
-        self._cards: dict[_Card, int] = {}
+        self._cards: dict[_Card, dict[NodeBarrier, int]] = {}
         self._is_all_touched = False
 
     def touch(self, reach: Reach) -> None:
@@ -96,32 +96,67 @@ class Capacity:
         if state is None or not has_capacity(state.node):
             return None
         own, pools = self._measure.of_requests(state.allocatable.items()), self.pools.on_node(state.place)
-        return _NodeCapacity(own, tuple((one, view) for one in self._wishes if one.name not in own for view in pools))
+        views = tuple((one, view) for one in self._wishes if one.name not in own for view in pools)
+        return _NodeCapacity(own, views, barrier_of(state.node))
 
     def _count(self, node: _NodeCapacity, step: int) -> None:
-        for name, amount in node.own.items():
-            add_count(self.total, name, step * amount)
+        self._add(node.barrier, node.own, step)
         for view in node.views:
             if view not in self._viewers:
                 self._cards_in[view] = frozenset(self._cards_of(*view))
-                self._count_cards(self._cards_in[view], 1)
-            add_count(self._viewers, view, step)
-            if view not in self._viewers:
-                self._count_cards(self._cards_in.pop(view), -1)
+            viewers = self._viewers.setdefault(view, {})
+            was_seen = node.barrier in viewers
+            if bool(add_count(viewers, node.barrier, step)) != was_seen:
+                self._count_cards(self._cards_in[view], node.barrier, step)
+            if not viewers:
+                del self._viewers[view], self._cards_in[view]
 
-    def _count_cards(self, cards: frozenset[_Card], step: int) -> None:
+    def _count_cards(self, cards: frozenset[_Card], barrier: NodeBarrier, step: int) -> None:
+        moved: dict[NodeBarrier | None, dict[str, int]] = {barrier: {}}
         for card in cards:
-            was_counted = card in self._cards
-            add_count(self._cards, card, step)
-            if was_counted != (card in self._cards):
-                add_count(self.total, card.resource, step * ONE_DEVICE)
+            if (barriers := self._cards.get(card)) is None:
+                self._cards[card] = {barrier: step}
+                add_count(moved[barrier], card.resource, ONE_DEVICE)
+                continue
+            add_count(moved.setdefault(_common(barriers), {}), card.resource, -ONE_DEVICE)
+            add_count(barriers, barrier, step)
+            add_count(moved.setdefault(_common(barriers), {}), card.resource, ONE_DEVICE)
+            if not barriers:
+                del self._cards[card]
+        for where, amounts in moved.items():
+            if where is not None:
+                self._add(where, amounts, 1)
+
+    def _add(self, barrier: NodeBarrier, amounts: Amounts, step: int) -> None:
+        for name, amount in amounts.items():
+            add_count(self.total, name, step * amount)
+        if barrier != OPEN:
+            add_under(self.behind, barrier, amounts, step)
 
     def _cards_of(self, resource: DeviceResource, view: PoolOnNode) -> Iterator[_Card]:
+        partitions: dict[str, Charge] = {}
         for device in devices_for(self._wishes[resource], view):
-            drawn = drawn_from_cards(resource, device)
-            yield from (_Card(resource.name, view.key, counter_set=key[0]) for key, _ in drawn)
-            if not drawn:
+            if drawn := drawn_from_cards(resource, device):
+                yield from (_Card(resource.name, view.key, counter_set=key[0]) for key, _ in drawn)
+            elif device.consumes_counters:
+                partitions[device.name] = charge_of(device)
+            else:
                 yield _Card(resource.name, view.key, device.name)
+        yield from (_Card(resource.name, view.key, name) for name in _side_by_side(partitions, view))
+
+
+def _common(barriers: Mapping[NodeBarrier, int]) -> NodeBarrier | None:
+    """Return the barrier of the nodes that reach a card, None without any. If they differ, it counts as open."""
+    return OPEN if len(barriers) > 1 else next(iter(barriers), None)
+
+
+def _side_by_side(partitions: Mapping[str, Charge], view: PoolOnNode) -> Iterator[str]:
+    """Yield partitions that can be in use together, the largest first: a driver lists every way to cut a card."""
+    left = dict(view.pool.totals) if partitions else {}
+    for name, charge in sorted(partitions.items(), key=lambda one: (-sum(part for _, part in one[1]), one[0])):
+        if all(part <= left.get(key, part) for key, part in charge):
+            left |= {key: left[key] - part for key, part in charge if key in left}
+            yield name
 
 
 def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[Device]:
@@ -131,7 +166,9 @@ def devices_for(wishes: Iterable[DeviceCriteria], view: PoolOnNode) -> Iterator[
 
 def wishes_of(resource: DeviceResource, classes: ClassIndex) -> Iterator[DeviceCriteria]:
     """Yield what the resource's classes select."""
-    serving = {one.metadata.name: one for one in map(classes.serving, extended_names_of(resource)) if one is not None}
+    offered = (one.spec.extended_resource_name for one in classes.classes.values()) if resource.resource_names else ()
+    names = extended_names_of(resource).union(filter(resource.lists, offered))
+    serving = {one.metadata.name: one for one in map(classes.serving, names) if one is not None}
     for device_class in serving.values():
         # An invalid class has no devices; the pods that use it are told why.
         with suppress(CompileError):

@@ -8,8 +8,9 @@ from collections.abc import Iterable
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
+from dra_scheduling.charges.barriers import BarrierSums, add_under
 from dra_scheduling.charges.entries import ClaimEntry, ClaimUser, EntryReader, LastCharge, PodEntry
-from dra_scheduling.charges.queue_sums import ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, QueueSums, Stage, TouchedQueues
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 
@@ -20,12 +21,13 @@ class ChargeBook:
     def __init__(self, reader: EntryReader, journal: Journal, last: Iterable[LastCharge] = ()) -> None:
         self.reader = reader
         self.sums = QueueSums()
+        self.barriers = BarrierSums()
         self.pods: dict[ObjectKey, PodEntry] = {}
         self.claims: dict[ObjectKey, ClaimEntry] = {}
         self.users: dict[ObjectKey, dict[ClaimUser, int]] = {}
         """By claim. Equal users are a number, so that a claim of thousands of pods is as cheap as any."""
         self.last = {one.claim: one for one in last}
-        self.touched_pods = set(reader.sources.placements.pods)
+        self.touched_pods = {*reader.sources.placements.pods, *(one.key for one in reader.sources.holds or ())}
         self.touched_claims = {*self.last, *(one.key for one in reader.sources.claims.values())}
         self.touched_queues = TouchedQueues()
         self.changes = 0
@@ -87,6 +89,14 @@ class ChargeBook:
             move_member(self._by_input, key, None, one)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
 
+    def _count_by_barrier(self, entry: ChargeEntry, sign: int) -> None:
+        payer, amounts = entry.payer, entry.demand.expected
+        is_foreign = payer.queue == OTHER_SCHEDULERS
+        if payer.tolerations:
+            add_under(self.barriers.asked, payer.tolerations, amounts, sign)
+        elif payer.stage <= Stage.PROMISED or is_foreign:
+            self.barriers.hold(payer.barrier, amounts, sign, is_foreign=is_foreign)
+
     def _is_unused(self, queue: str) -> bool:
         """Whether it is only a name from a label, with nothing requested. Users can make up any number of these."""
         return queue not in self.reader.sources.tree.objects and not self.sums.get(queue, Figure.REQUESTED)
@@ -101,6 +111,9 @@ class ChargeBook:
         self.changes += 1
         estimated.discard(key)
         self.sums.replace(before, now)
+        for entry, sign in ((before, -1), (now, 1)):
+            if entry is not None:
+                self._count_by_barrier(entry, sign)
         if before is not None and self._is_unused(before.payer.queue):
             self.touched_queues.discard(before.payer.queue)
         if before is not None:

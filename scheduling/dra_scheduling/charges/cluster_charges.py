@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterable, Iterator
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.charges.capacity import Capacity, ResourceView, has_capacity
+from dra_scheduling.charges.barriers import barrier_of
+from dra_scheduling.charges.capacity import Capacity, ResourceView
 from dra_scheduling.charges.charge_book import ChargeBook
 from dra_scheduling.charges.demand import Estimator, sum_of
 from dra_scheduling.charges.device_measure import DeviceMeasure
@@ -13,6 +14,7 @@ from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Fig
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.holds import Hold
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -28,11 +30,14 @@ class ClusterCharges:
         self._book: ChargeBook | None = None
         self._capacity: Capacity | None = None
         self._tree_revision = self._class_revision = self._revision = 0
+        self._usable: tuple[int, Amounts] = (-1, NO_AMOUNTS)
         self._is_demand_stale = False
         self._restored: tuple[LastCharge, ...] = ()
         sources.jobs.watchers.append(self._touch_pods)
         sources.jobs.group_watchers.append(self._touch_group)
         sources.placements.pod_watchers.append(self.touch_pod)
+        if sources.holds is not None:
+            sources.holds.watchers.append(self._touch_hold)
 
     @property
     def revision(self) -> int:
@@ -50,6 +55,15 @@ class ClusterCharges:
         foreign = self.charged(OTHER_SCHEDULERS)
         whole = self._capacity.total if self._capacity else NO_AMOUNTS
         return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
+
+    def usable(self) -> Amounts:
+        """Return what queues divide: the `total` without idle room that none of their pending pods could use."""
+        book, revision = self.book(), self.revision
+        if book is None or self._capacity is None:
+            return NO_AMOUNTS
+        if self._usable[0] != revision:
+            self._usable = revision, book.barriers.usable(self.total(), self._capacity.behind)
+        return self._usable[1]
 
     def device_views(self) -> list[ResourceView]:
         """Return the pools that the capacity comes from, each with its device resource."""
@@ -78,6 +92,10 @@ class ClusterCharges:
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
         return sum_of(one.demand.expected for one, _ in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
+
+    def least_demand(self, pods: Iterable[Pod]) -> Amounts:
+        """Return what placing these pending pods adds on any host."""
+        return sum_of(one.demand.least for one, _ in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
     def is_exact(self, pod: Pod) -> bool:
         """Whether the pod's charge is the same on every host."""
@@ -122,7 +140,7 @@ class ClusterCharges:
         if self._book is not None:
             self.touch_nodes(Reach(frozenset((name,))))
             state = self.sources.nodes.get(name)
-            if (state is not None and has_capacity(state.node)) != (now is not None and has_capacity(now)):
+            if (state and barrier_of(state.node)) != (now and barrier_of(now)):
                 self._touch_pods(self.sources.placements.pods_on(name))
 
     def observed(self, kind: type, value: object = None) -> ClusterEvent:
@@ -178,6 +196,10 @@ class ClusterCharges:
     def _touch_pods(self, pods: Iterable[Pod]) -> None:
         for pod in pods:
             self.touch_pod(pod.key)
+
+    def _touch_hold(self, before: Hold | None, now: Hold | None) -> None:
+        if (hold := now or before) is not None and hold.pod is not None:
+            self.touch_pod(hold.key)
 
     def _touch_group(self, key: JobKey) -> None:
         if self._book is not None:

@@ -26,6 +26,7 @@ from dra_scheduling.queues.amounts import NODE_RESOURCES, DeviceResource, granul
 from kube_cel.quantity import NANO_PER_UNIT
 
 ONE_DEVICE = NANO_PER_UNIT
+MOST_NAMES = 4096
 CounterLookup = Callable[[PoolKey], Mapping[CounterKey, int]]
 
 
@@ -44,14 +45,21 @@ class DeviceMeasure:
         self.resources = tuple(resources)
         self.has_fractions = any(one.has_fractions for one in self.resources)
         self._by_name: dict[str, list[DeviceResource]] = {}
-        for resource in self.resources:
-            for name in extended_names_of(resource):
-                self._by_name.setdefault(name, []).append(resource)
 
     def counting(self, class_name: str = "", resource_name: str = "") -> list[DeviceResource]:
         """Return the device resources that list the class or the extended resource name."""
-        of_class = self._by_name.get(implicit_name(class_name), [])
-        return of_class + [one for one in self._by_name.get(resource_name, ()) if one not in of_class]
+        of_class = self._listing(implicit_name(class_name))
+        if not resource_name:
+            return of_class.copy()
+        return of_class + [one for one in self._listing(resource_name) if one not in of_class]
+
+    def _listing(self, name: str) -> list[DeviceResource]:
+        found = self._by_name.get(name)
+        if found is None:
+            if len(self._by_name) >= MOST_NAMES:
+                self._by_name.clear()
+            found = self._by_name[name] = [one for one in self.resources if counts_for(one, name)]
+        return found
 
     def of_requests(self, requests: Iterable[tuple[str, int]]) -> dict[str, int]:
         """Return the amounts for a pod's requests or a node's allocatable, which are given in base units."""
@@ -59,7 +67,8 @@ class DeviceMeasure:
         for name, amount in requests:
             if name in NODE_RESOURCES:
                 add_count(amounts, name, amount * granule(name))
-            for resource in self._by_name.get(name, ()):
+                continue
+            for resource in self._listing(name):
                 add_count(amounts, resource.name, amount * ONE_DEVICE)
         return amounts
 
@@ -88,6 +97,11 @@ def extended_names_of(resource: DeviceResource) -> set[str]:
     """Return the extended resource names that count for it: implicit ones, listed ones, and its own if it is one."""
     own = (resource.name,) if "/" in resource.name else ()
     return {*map(implicit_name, resource.device_classes), *resource.resource_names, *own}
+
+
+def counts_for(resource: DeviceResource, name: str) -> bool:
+    """Whether requests for an extended resource count for the device resource, be it by a pattern."""
+    return name in extended_names_of(resource) or resource.lists(name)
 
 
 def alternatives_of(request: DeviceRequest) -> Iterator[tuple[str, ExactDeviceRequest | DeviceSubRequest]]:

@@ -4,7 +4,8 @@ from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from dra_scheduling.basics.pod_requests import pod_requests
-from dra_scheduling.charges.capacity import has_capacity
+from dra_scheduling.basics.tolerations import effective_tolerations
+from dra_scheduling.charges.barriers import ANYWHERE, OPEN, barrier_of, has_capacity
 from dra_scheduling.charges.demand import ChargeRange, Estimator
 from dra_scheduling.charges.device_measure import ClaimResults, DeviceMeasure, drawn_from_cards
 from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Payer, Stage
@@ -23,6 +24,7 @@ from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.pod_commitment import Commitment
 
@@ -42,6 +44,7 @@ class ChargeSources(NamedTuple):
     placements: Commitments
     jobs: JobIndex
     tree: QueueTree
+    holds: HoldBook | None = None
 
 
 class ClaimUser(NamedTuple):
@@ -87,11 +90,16 @@ class EntryReader(NamedTuple):
         """Return the entry of a pod, None if it neither holds nor waits for anything."""
         placements = self.sources.placements
         pod, commitment = placements.pods.get(key), placements.commitment_of(key)
-        if pod is None or not self._counts(pod, commitment):
+        if pod is None:
+            return self._of_hold(key)
+        if not self._counts(pod, commitment):
             return None
         job = self.sources.jobs.job_of(pod)
         queue = job.queue if pod.spec.scheduler_name in self.sources.scheduler_names else OTHER_SCHEDULERS
-        payer = Payer(queue, self._stage(pod, commitment), job.is_preemptible)
+        state = None if commitment is None else self.sources.nodes.get(commitment.node)
+        barrier = OPEN if state is None else barrier_of(state.node)
+        tolerations = effective_tolerations(pod, self.sources.pools.features) if commitment is None else ()
+        payer = Payer(queue, self._stage(pod, commitment), job.is_preemptible, barrier, tolerations)
         claims = _claims_of(pod, self.sources.jobs.kubernetes.named_by(pod), payer) if pod.spec.resource_claims else {}
         if commitment is None:
             return PodEntry(ChargeEntry(payer, self.estimator.of_requests(pod_requests(pod))), claims)
@@ -126,6 +134,15 @@ class EntryReader(NamedTuple):
             frozenset(inputs.union(one.pool_key for one in devices)),
             None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
         )
+
+    def _of_hold(self, key: ObjectKey) -> PodEntry | None:
+        """Return the entry of a held place. Like a promise, it takes over the charge of a pod that is leaving."""
+        hold = self.sources.holds.get(key) if self.sources.holds else None
+        if hold is None or (charge := hold.charge_beside(self.sources.placements.takes_room)) is None:
+            return None
+        job = Job(key=JobKey(*hold.beneficiary), priority=charge.priority, preemptibility=charge.preemptibility)
+        payer = Payer(charge.queue, Stage.PROMISED, job.is_preemptible)
+        return PodEntry(ChargeEntry(payer, ChargeRange.exactly(charge.amounts)), {})
 
     def _counts(self, pod: Pod, commitment: Commitment | None) -> bool:
         if pod.spec.scheduler_name in self.sources.scheduler_names:
@@ -188,10 +205,16 @@ class EntryReader(NamedTuple):
         if not payers:
             groups, before = _groups_of(claim), last.queue if last else ""
             queue = labelled_queue(claim) or (self._group_queue(groups[0], users) if groups else "") or before
-            return Payer(queue, Stage.PLACED if groups else Stage.LEAVING) if queue else None
+            # No pod says behind which barrier the devices of a group are.
+            unused = Payer(queue, Stage.PLACED, tolerations=ANYWHERE) if groups else Payer(queue, Stage.LEAVING)
+            return unused if queue else None
+        if not payers[1:]:
+            queue, stage, is_preemptible, barrier, _ = payers[0]
+            return Payer(labelled_queue(claim) or queue, stage, is_preemptible or stage is Stage.LEAVING, barrier)
         queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
         staying = [one for one in payers if one.stage is not Stage.LEAVING]
-        return Payer(queue, min(one.stage for one in payers), all(one.is_preemptible for one in staying))
+        stage, barrier = min(one.stage for one in payers), min(one.barrier for one in payers)
+        return Payer(queue, stage, all(one.is_preemptible for one in staying), barrier)
 
     def _group_queue(self, group: JobKey, pending: Collection[ClaimUser]) -> str:
         """Return the queue of a group without placed pods: that of its pending pods, or else the one that it names."""
@@ -211,10 +234,12 @@ class EntryReader(NamedTuple):
     def _pending(
         self, key: ObjectKey, claim: ResourceClaim | None, users: Collection[ClaimUser], held: ClaimResults | None
     ) -> ChargeEntry | None:
-        queues = [user.payer.queue for user in users if user.payer.stage is Stage.PENDING]
-        if not queues:
+        payers = [user.payer for user in users if user.payer.stage is Stage.PENDING]
+        if not payers:
             return None
-        payer = Payer(labelled_queue(claim) or min(queues), Stage.PENDING)
+        queue = labelled_queue(claim) or min(one.queue for one in payers)
+        tolerations = max((one.tolerations for one in payers), key=repr) if payers[1:] else payers[0].tolerations
+        payer = Payer(queue, Stage.PENDING, tolerations=tolerations)
         if held is None:
             return ChargeEntry(payer, self.estimator.of_claim(self._requests(key, claim, users)))
         return ChargeEntry(payer, ChargeRange.exactly(self._amounts(held)))
@@ -241,7 +266,10 @@ def _special_key(pod: Pod) -> ObjectKey:
 
 
 def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocation | None:
-    return next((one.special for one in commitment.intents if one.special), None) if commitment else None
+    for one in commitment.intents if commitment else ():
+        if one.special:
+            return one.special
+    return None
 
 
 def _claims_of(pod: Pod, group: Job | None, payer: Payer) -> dict[ObjectKey, ClaimUser]:

@@ -4,20 +4,23 @@ from dra_scheduling.basics.label_syntax import DNS_SUBDOMAIN
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.queues.amounts import GPU, DeviceResource
 
-DEFAULT_GPU_TEXT = "gpu.amd.com,gpu.nvidia.com,amd.com/gpu,nvidia.com/gpu"
+DEFAULT_GPU_TEXT = (
+    "gpu.amd.com,gpu.nvidia.com,mig.nvidia.com,vfio.gpu.nvidia.com,"
+    "amd.com/gpu,nvidia.com/gpu,nvidia.com/gpu.shared,nvidia.com/mig-*"
+)
 
 
 def gpu_named(text: str) -> DeviceResource:
     """Return the resource for a comma list of classes, extended resources, `counter=NAME` and `capacity=NAME`.
 
-    Raises `ValueError` for any other entry, and for a list that counts nothing.
+    An extended resource may end in `*`. Raises `ValueError` for any other entry, and for a list that counts nothing.
     """
     classes, names, measures = set(), set(), {"capacity": "", "counter": ""}
     for entry in filter(None, map(str.strip, text.split(","))):
         key, _, value = entry.partition("=")
         if value and measures.get(key) == "":
             measures[key] = value
-        elif is_explicit_name(entry):
+        elif is_explicit_name(entry) or (entry.endswith("*") and is_explicit_name(f"{entry[:-1]}x")):
             names.add(entry)
         elif DNS_SUBDOMAIN.fullmatch(entry):
             classes.add(entry)

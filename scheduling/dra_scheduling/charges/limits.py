@@ -89,6 +89,21 @@ class QueueLimits:
         refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
         return refusal or self._against_ceilings(book, entry)
 
+    def has_ceiling(self, pod: Pod) -> bool:
+        """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
+        job = self._sources.jobs.job_of(pod)
+        return not is_system_pod(pod) and (not job.is_preemptible or self._has_limit(job.queue))
+
+    def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
+        """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
+        book = self._charges.book()
+        entry = None if book is None else book.pods.get(pod.key)
+        for one in self._ceilings(book, entry.own.payer, sorted(amounts)) if book and entry else ():
+            more = besides.get(one.queue, Figure.CHARGED if one.reason == OVER_LIMIT else Figure.NON_PREEMPTIBLE)
+            if one._replace(used=one.used + more.get(one.resource, 0)).is_exceeded_by(amounts):
+                return False
+        return True
+
     def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
         """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
         book = self._charges.book()

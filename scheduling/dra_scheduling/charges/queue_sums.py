@@ -7,6 +7,7 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import plus
+from dra_scheduling.charges.barriers import OPEN, NodeBarrier, Tolerations
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 
@@ -24,11 +25,13 @@ class Stage(IntEnum):
 
 
 class Payer(NamedTuple):
-    """Who is charged, and at which stage."""
+    """Who is charged, and at which stage. A pod on a node has that node's `barrier`, any other its `tolerations`."""
 
     queue: str
     stage: Stage
     is_preemptible: bool = True
+    barrier: NodeBarrier = OPEN
+    tolerations: Tolerations = ()
 
 
 class ChargeEntry(NamedTuple):
@@ -107,7 +110,7 @@ class QueueSums:
             self._count(now, 1, unchanged)
 
     def _count(self, entry: ChargeEntry, sign: int, unchanged: Figure | None) -> None:
-        (queue, stage, is_preemptible), amounts = entry.payer, entry.demand.expected
+        (queue, stage, is_preemptible), amounts = entry.payer[:3], entry.demand.expected
         overlaps = stage in {Stage.PROMISED, Stage.LEAVING}
         if overlaps:
             self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)
@@ -121,7 +124,9 @@ class QueueSums:
 
     def _handed_over(self, queue: str) -> Amounts:
         """Return what passes from leaving pods to promised ones within the queue, and so is charged only once."""
-        leaving, promised = (self._own.get((queue, one), NO_AMOUNTS) for one in (Figure.LEAVING, Figure.PROMISED))
+        if not (leaving := self._own.get((queue, Figure.LEAVING))):
+            return NO_AMOUNTS
+        promised = self._own.get((queue, Figure.PROMISED), NO_AMOUNTS)
         return {name: min(amount, leaving[name]) for name, amount in promised.items() if name in leaving}
 
     def _add(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:

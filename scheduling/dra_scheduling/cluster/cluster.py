@@ -6,18 +6,23 @@ what is decided but not yet visible is counted through `assume`.
 
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, nullcontext
-from typing import Any
+from functools import cache, partial
+from types import UnionType
+from typing import Any, NamedTuple
 
+from dra_deprecated.old_members import OldAttribute, as_names, old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.charges.limits import QueueLimits
+from dra_scheduling.cluster.served_nodes import ServedNodes
 from dra_scheduling.cluster.statement import Statement, StatementParts
 from dra_scheduling.devices import PoolIndex
-from dra_scheduling.devices.indexed_slice import Reach
+from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.pod_class import PodClassCache
@@ -26,13 +31,17 @@ from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.jobs.gang_nodes import GangNodes
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.jobs.reached_minimums import ReachedMinimums
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.eviction_records import EvictionRecord
 from dra_scheduling.model.evictions import PodDisruptionBudget
+from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.namespaces import Namespace
@@ -52,9 +61,12 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
+from dra_scheduling.state.held_room import HeldRoom
+from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_images import NodeImages
 from dra_scheduling.state.node_state import NodeState
 from dra_scheduling.state.refused_evictions import RefusedEvictions
+from dra_scheduling.state.stored_holds import StoredHolds
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -64,13 +76,25 @@ DEFAULT_SCHEDULER_NAMES = frozenset({DEFAULT_SCHEDULER_NAME})
 Offer = Namespace | PodDisruptionBudget | ResourceSlice | DeviceTaintRule | DeviceClass | SelectingObject
 
 
+class _Keeper(NamedTuple):
+    """How the objects of one kind are taken in and forgotten."""
+
+    apply: Callable[[Any], ClusterEvent]
+    remove: Callable[[ObjectKey], ClusterEvent]
+
+
 class Cluster:
     """Nodes, pods, claims, pools and classes, with the ledger of taken devices that follows from them.
 
-    `node_class_groups` are those of the NodePools that nodes may be planned for; None stands for all. Devices in
-    `cooldown` are given out where no other ones would do.
+    `node_class_groups` are those of the NodePools that nodes may be planned for; None stands for all. With
+    `delegates`, nodes are also planned in the other pools, for Karpenter to launch. Devices in `cooldown` are given out
+    where no other ones would do.
     """
 
+    scheduler_name = OldAttribute("scheduler_names", min)
+    shapes = OldAttribute("pod_classes")
+
+    @old_arguments(scheduler_name="scheduler_names")
     def __init__(  # noqa: PLR0913 - independent settings, each with a default
         self,
         scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
@@ -83,8 +107,9 @@ class Cluster:
         topology_args: TopologyArgs = DEFAULT_TOPOLOGY_ARGS,
         grouping: Grouping = Grouping.SNAPSHOT,
         gpu: DeviceResource = DEFAULT_GPU,
+        delegates: bool = False,
     ) -> None:
-        self.scheduler_names = scheduler_names
+        self.scheduler_names = as_names(scheduler_names)
         self.journal = Journal()
         """The inverses of what the open statement has done."""
         self._statement: Statement | None = None
@@ -100,9 +125,13 @@ class Cluster:
         self.volumes = VolumeBook(self.changes)
         self.topology = ClusterTopology(self.journal, topology_args)
         self.placements = Commitments(self.nodes, self.claims, self.changes, self.volumes.set_use, self.topology)
+        self.holds = HoldBook(self.journal)
+        self._held_room = HeldRoom(self.holds, self.nodes, self.claims, self.topology, self.changes, self.placements)
+        self.stored_holds = StoredHolds(self.holds)
         self.jobs = JobIndex(self.placements, grouping)
         self._images = NodeImages(self.changes)
-        self.inventory = Inventory(features, node_class_groups)
+        self.inventory = Inventory(features, node_class_groups, delegates=delegates)
+        self._served = ServedNodes(self.inventory, self.classes, self.pools)
         self.charges = ClusterCharges(
             ChargeSources(
                 scheduler_names,
@@ -114,75 +143,65 @@ class Cluster:
                 self.placements,
                 self.jobs,
                 self.queues,
+                self.holds,
             ),
             self.journal,
             gpu,
         )
         self.limits = QueueLimits(self.charges, self.journal)
-        self.shares = FairShares(self.queues, self.charges)
-        self.gang_nodes = GangNodes(self.jobs, self.changes)
+        self.shares = FairShares(self.queues, self.charges, self.charges.usable)
+        self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
+        self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self.refused_evictions = RefusedEvictions()
+        self.reached_minimums: dict[JobKey, ReachedMinimums] = {}
+        """Of running gangs; the loop keeps them up to date."""
+        self.jobs.raised.reached = self.reached_minimums
         self.features = features
+        self._keepers = cache(self._keeper_of)
 
     def apply(self, value: KubernetesObject) -> ClusterEvent:
         """Add an object or take over its new state; return what kind of pending pods this could help."""
-        change = self._apply(value)
+        change = self._keepers(type(value)).apply(value)
         return change | self.charges.observed(type(value), value) if self.queues.revision else change
-
-    def _apply(self, value: KubernetesObject) -> ClusterEvent:
-        match value:
-            case Pod():
-                return self.jobs.apply_pod(value) | self.placements.apply_pod(value) | self.inventory.apply_pod(value)
-            case ResourceClaim():
-                return self.claims.apply(value)
-            case BindRequest():
-                return self.placements.apply_bind_request(value)
-            case Node():
-                return self._apply_node(value)
-            case NodePool() | NodeClaim() | InstanceType() | DaemonSet() | ResourceClaimTemplate():
-                return self.inventory.apply(value)
-            case _:
-                return self._apply_other(value)
 
     def remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object; return what kind of pending pods this could help."""
         if kind is Pod:
             # Its claims stay charged to its queue until they are deallocated.
             self.charges.book()
-        return self._remove(kind, key) | self.charges.observed(kind)
+        return self._keepers(kind).remove(key) | self.charges.observed(kind)
 
-    def _remove(self, kind: type[KubernetesObject], key: ObjectKey) -> ClusterEvent:
-        removals: dict[type[KubernetesObject], Callable[[ObjectKey], ClusterEvent]] = {
-            Pod: self._remove_pod,
-            ResourceClaim: self.claims.remove,
-            BindRequest: self.placements.remove_bind_request,
-            Node: self._remove_node,
-            Namespace: self._remove_namespace,
-            ResourceSlice: self._remove_slice,
-            DeviceTaintRule: self._remove_rule,
-            DeviceClass: self._remove_class,
-            Queue: lambda key: self._queues_set(self.queues.remove(Queue, key.name)),
-            QueueUsage: lambda key: self.queues.remove(QueueUsage, key.name),
+    def _keeper_of(self, kind: type[Any]) -> _Keeper:
+        """Return the first row of the table that has the kind."""
+        table: dict[type | UnionType, _Keeper] = {
+            Pod: _Keeper(self._apply_pod, self._remove_pod),
+            ResourceClaim: _Keeper(self.claims.apply, self.claims.remove),
+            BindRequest: _Keeper(self.placements.apply_bind_request, self.placements.remove_bind_request),
+            Node: _Keeper(lambda node: self._apply_node(self._served.seen(node)), self._remove_node),
+            Namespace: _Keeper(self._apply_namespace, self._remove_namespace),
+            ResourceSlice: _Keeper(self._apply_slice, self._remove_slice),
+            DeviceTaintRule: _Keeper(self._apply_rule, self._remove_rule),
+            DeviceClass: _Keeper(self._apply_class, self._remove_class),
+            PodDisruptionBudget: _set_by(self._set_budget),
+            EvictionRecord: _set_by(self._set_eviction_record),
+            Queue | QueueUsage: _Keeper(
+                lambda value: self._queues_set(self.queues.apply(value)),
+                lambda key: self._queues_set(self.queues.remove(kind, key.name)),
+            ),
+            HoldSet: _set_by(self.stored_holds.set_object),
+            StorageObject: _set_by(partial(self.volumes.set_object, kind)),
+            SelectingObject: _set_by(partial(self._set_selecting, kind)),
+            JobObject: _Keeper(self.jobs.apply, partial(self.jobs.remove, kind)),
+            NodeClaim: _set_by(self._set_nodeclaim),
+            NodePool | InstanceType | DaemonSet | ResourceClaimTemplate: _Keeper(
+                self.inventory.apply, partial(self.inventory.remove, kind)
+            ),
         }
-        removal = removals.get(kind)
-        if removal is not None:
-            return removal(key)
-        if issubclass(kind, StorageObject):
-            return self.volumes.set_object(kind, key, None)
-        if issubclass(kind, ReplicaSet | StatefulSet):
-            self.jobs.set_owner(kind, key, None)
-        if issubclass(kind, SelectingObject):
-            return self.topology.observe_selector(kind, key, None)
-        if issubclass(kind, JobObject):
-            return self.jobs.remove(kind, key)
-        if kind is PodDisruptionBudget:
-            self.budgets.pop(key, None)
-            return ClusterEvent.VICTIMS
-        return self.inventory.remove(kind, key)
+        return next(keeper for kinds, keeper in table.items() if issubclass(kind, kinds))
 
     def node_of(self, claim: NodeClaim) -> NodeState | None:
         """Return the node that a NodeClaim has become, which is there before the NodeClaim names it."""
@@ -278,6 +297,7 @@ class Cluster:
                 self._by_machine.setdefault(node.spec.provider_id, set()).add(node.name)
         if state is None:
             self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
+            self._held_room.node_added(node.name)
         elif not state.is_changed_by(node):
             # Its conditions and annotations are of no interest to pods, but to whoever looks after nodes.
             state.node = node
@@ -290,6 +310,7 @@ class Cluster:
         return change | self.topology.observe_node(node.name, node)
 
     def _remove_node(self, key: ObjectKey) -> ClusterEvent:
+        self._served.forget(key.name)
         self.charges.touch_node(key.name, None)
         state = self.nodes.pop(key.name, None)
         if state is not None:
@@ -301,6 +322,20 @@ class Cluster:
             change = self.volumes.set_node(key.name, None)
             return change | self.topology.observe_node(key.name, None)
         return ClusterEvent.NOTHING
+
+    def _set_nodeclaim(self, key: ObjectKey, claim: NodeClaim | None) -> ClusterEvent:
+        known = claim or self.inventory.claims.get(key.name)
+        change = self.inventory.remove(NodeClaim, key) if claim is None else self.inventory.apply(claim)
+        state = None if known is None else self.node_of(known)
+        return change if state is None else change | self._look_again(Reach(frozenset((state.node.name,))))
+
+    def _look_again(self, reach: Reach) -> ClusterEvent:
+        """Take over which of these nodes count as initialized although Karpenter does not say so."""
+        change = ClusterEvent.NOTHING
+        for node in self._served.within(reach):
+            if node.is_being_set_up != self.nodes[node.name].node.is_being_set_up:
+                change |= self._apply_node(node)
+        return change
 
     def _leave_machine(self, node: Node) -> None:
         names = self._by_machine.get(node.spec.provider_id, set())
@@ -319,40 +354,43 @@ class Cluster:
         self.namespaces.pop(key.name, None)
         return self.topology.observe_namespace(key.name, {})
 
-    def _apply_other(self, value: StorageObject | JobObject | Queue | QueueUsage | Offer) -> ClusterEvent:
-        if isinstance(value, StorageObject):
-            return self.volumes.set_object(type(value), key_of(value), value)
-        if isinstance(value, JobObject):
-            return self.jobs.apply(value)
-        if isinstance(value, Queue | QueueUsage):
-            return self._queues_set(self.queues.apply(value))
+    def _set_selecting(self, kind: type[Any], key: ObjectKey, value: SelectingObject | None) -> ClusterEvent:
         if isinstance(value, ReplicaSet | StatefulSet):
-            self.jobs.set_owner(type(value), key_of(value), value.metadata)
-        return self._apply_offer(value)
+            self.jobs.set_owner(kind, key, value.metadata, value.spec.replicas)
+        elif issubclass(kind, ReplicaSet | StatefulSet):
+            self.jobs.set_owner(kind, key, None)
+        return self.topology.observe_selector(kind, key, value)
+
+    def _set_budget(self, key: ObjectKey, value: PodDisruptionBudget | None) -> ClusterEvent:
+        exchange(self.budgets, key, value)
+        return ClusterEvent.VICTIMS
+
+    def _set_eviction_record(self, key: ObjectKey, value: EvictionRecord | None) -> ClusterEvent:
+        # The loop changes a record before it is written, so the API may show an older one.
+        known = self.eviction_records.get(key)
+        if known is None or value is None or known.spec.revision <= value.spec.revision:
+            exchange(self.eviction_records, key, value)
+        return ClusterEvent.VICTIMS if value is None and known and known.spec.pauses else ClusterEvent.NOTHING
 
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
         self.jobs.set_queues(self.queues.objects)
         return change
 
-    def _apply_offer(self, value: Offer) -> ClusterEvent:
-        match value:
-            case Namespace():
-                return self._apply_namespace(value)
-            case PodDisruptionBudget():
-                self.budgets[value.key] = value
-                return ClusterEvent.VICTIMS
-            case ResourceSlice():
-                reach = self.pools.apply(value)
-                self.pools.teach(PoolKey(value.spec.driver, value.spec.pool.name), self.ledger)
-                return self._reach_changed(reach)
-            case DeviceTaintRule():
-                return self._reach_changed(self.pools.apply_rule(value)) | self._templates_tainted()
-            case DeviceClass():
-                revision = self.classes.revision
-                self.classes.apply(value)
-                return self._classes_changed(revision)
-            case _:
-                return self.topology.observe_selector(type(value), key_of(value), value)
+    def _apply_pod(self, pod: Pod) -> ClusterEvent:
+        return self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)
+
+    def _apply_slice(self, value: ResourceSlice) -> ClusterEvent:
+        reach = self.pools.apply(value)
+        self.pools.teach(PoolKey(value.spec.driver, value.spec.pool.name), self.ledger)
+        return self._reach_changed(reach)
+
+    def _apply_rule(self, value: DeviceTaintRule) -> ClusterEvent:
+        return self._reach_changed(self.pools.apply_rule(value)) | self._templates_tainted()
+
+    def _apply_class(self, value: DeviceClass) -> ClusterEvent:
+        revision = self.classes.revision
+        self.classes.apply(value)
+        return self._classes_changed(revision)
 
     def _remove_pod(self, key: ObjectKey) -> ClusterEvent:
         self.jobs.remove_pod(key)
@@ -375,10 +413,20 @@ class Cluster:
     def _reach_changed(self, reach: Reach) -> ClusterEvent:
         self.changes.reach_changed(reach)
         self.charges.touch_nodes(reach)
-        return ClusterEvent.SLICES if reach.is_everywhere or reach.nodes else ClusterEvent.NOTHING
+        return (
+            ClusterEvent.SLICES | self._look_again(reach)
+            if reach.is_everywhere or reach.nodes
+            else ClusterEvent.NOTHING
+        )
 
     def _classes_changed(self, before: int) -> ClusterEvent:
-        return ClusterEvent.NOTHING if before == self.classes.revision else ClusterEvent.CLASSES
+        is_same = before == self.classes.revision
+        return ClusterEvent.NOTHING if is_same else ClusterEvent.CLASSES | self._look_again(EVERY_NODE)
+
+
+def _set_by(setter: Callable[[ObjectKey, Any], ClusterEvent]) -> _Keeper:
+    """Return the row for a function that takes a key and the object, or None for one that is gone."""
+    return _Keeper(lambda value: setter(key_of(value), value), lambda key: setter(key, None))
 
 
 def in_scheduling_order(pods: Iterable[Pod]) -> tuple[Pod, ...]:

@@ -27,7 +27,7 @@ from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.inventory import Inventory
-from dra_scheduling.inventory.nominations import NOMINATED_PODS, Nominee, nominees_of, nominees_text
+from dra_scheduling.inventory.nominations import Nominee, with_nominees
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -39,7 +39,7 @@ from dra_scheduling.state.change_log import ChangeLog, LogMark
 from dra_scheduling.state.claim_book import ClaimBook
 from dra_scheduling.state.commitments import Commitments
 from dra_scheduling.state.node_state import NodeState
-from dra_scheduling.state.planned_placements import PlannedPlacement
+from dra_scheduling.state.planned_placements import PlannedPlacement, as_promise
 from dra_scheduling.topology.cluster_topology import ClusterTopology
 from dra_scheduling.volumes.volume_book import VolumeBook
 
@@ -92,6 +92,17 @@ class StatementDecisions(msgspec.Struct, frozen=True, kw_only=True):
     promises: tuple[Promise, ...] = ()
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     node_claims: tuple[NodeClaim, ...] = ()
+
+    def count_in(self, placements: Commitments, claims: ClaimBook, inventory: Inventory) -> None:
+        """Let the decisions count in a cluster. A loop that goes on from a snapshot does the same."""
+        for assignment in self.assignments:
+            placements.assume(assignment)
+        for promise in self.promises:
+            placements.promise(promise)
+        for key, allocation in self.allocations:
+            claims.assume(key, allocation)
+        for claim in self.node_claims:
+            inventory.assume(claim)
 
 
 class _Eviction(NamedTuple):
@@ -238,7 +249,7 @@ class Statement:
             if uid not in self._evicted and not victim.metadata.is_deleting:
                 raise ValueError(f"Pod {victim.key} is neither evicted by this statement nor terminating")
         claims = {one.key for victim in going.values() for one in self._claims_of(victim) if not one.reserving_group}
-        promise = Promise(assignment=assignment, victims=tuple(going), victim_claims=tuple(sorted(claims)))
+        promise = as_promise(assignment, going, sorted(claims))
         self._note(self._assumed, assignment.pod.metadata.uid, promise)
         self._placements.promise(promise)
 
@@ -286,9 +297,7 @@ class Statement:
         known = self._inventory.claims.get(host.name)
         if known is None:
             raise ValueError(f"there is no NodeClaim {host.name}")
-        nominees = dict.fromkeys((*nominees_of(known), Nominee.of(pod)))
-        annotations = {**known.metadata.annotations, NOMINATED_PODS: nominees_text(nominees)}
-        self.open(replace(known, metadata=replace(known.metadata, annotations=annotations)))
+        self.open(with_nominees(known, (Nominee.of(pod),)))
 
     def checkpoint(self) -> Checkpoint:
         """Return the present as a point to come back to."""
@@ -310,14 +319,7 @@ class Statement:
             node_claims=tuple(self._opened.values()),
         )
         self._end()
-        for claim in decided.node_claims:
-            self._inventory.assume(claim)
-        for assignment in decided.assignments:
-            self._placements.assume(assignment)
-        for promise in decided.promises:
-            self._placements.promise(promise)
-        for key, allocation in decided.allocations:
-            self._claims.assume(key, allocation)
+        decided.count_in(self._placements, self._claims, self._inventory)
         return decided
 
     def _without_restored(self, promise: Promise) -> Promise:

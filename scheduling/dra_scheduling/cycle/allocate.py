@@ -147,7 +147,7 @@ def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints 
     if isinstance(outcome, Assignment):
         if hints.only not in {None, outcome.node} and not hints.failed and promise is None:
             return tied_to_plan(pod, len(cluster.nodes)), steps
-        # One step needs no statement of its own; inside an open one it is in the journal (docs/design.md).
+        # One step needs no statement of its own; inside an open one it is in the journal (docs/develop/decisions.md).
         cluster.assume(outcome)
     return outcome, steps
 

@@ -11,6 +11,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import HintsOf, waiting
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome
 
@@ -22,7 +23,8 @@ def allocate_gang(
     cluster: Cluster, job: Job, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
 ) -> tuple[Sequence[Outcome], int]:
     """Return what becomes of pending members, counted in the cluster at once, and the search steps."""
-    leader = _awaited_member(cluster, job)
+    # Stand-ins are never bound, so alone they need not wait for any bind.
+    leader = "" if all(map(is_stand_in, pods)) else _awaited_member(cluster, job)
     if isinstance(leader, Refusal):
         return [waiting(pod, leader) for pod in pods], 0
     outer = cluster.open_statement
@@ -30,7 +32,7 @@ def allocate_gang(
         start = trial.checkpoint()
         found = place_job(cluster, trial, pods, budget, hints=hints)
         trial.rollback(start)
-    names = tuple(sorted(one.pod.metadata.name for one in found.assignments))
+    names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
     placed = [
         replace(
             one,

@@ -4,8 +4,11 @@ import msgspec
 
 from dra_scheduling.disruption import Step
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.bindrequests import Victim
 from dra_scheduling.model.claim_releases import ClaimRelease
+from dra_scheduling.model.eviction_records import EvictionRecord
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
@@ -36,6 +39,15 @@ class StaleGang(msgspec.Struct, frozen=True):
     message: str
 
 
+class EvictionNotice(msgspec.Struct, frozen=True):
+    """A warning Event about a job that is not evicted."""
+
+    namespace: str
+    job: OwnerReference
+    reason: str
+    message: str
+
+
 class ReleaseRequest(msgspec.Struct, frozen=True):
     """Claims that the binder is to take from their PodGroups, and a pod that waits for that."""
 
@@ -63,6 +75,10 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     releases: tuple[ReleaseRequest, ...] = ()
     promises: tuple[BindGroup, ...] = ()
     withdrawn_promises: tuple[Assignment, ...] = ()
+    eviction_records: tuple[EvictionRecord, ...] = ()
+    """These are created or replaced, and the `expired_records` are deleted."""
+    expired_records: tuple[ObjectKey, ...] = ()
+    notices: tuple[EvictionNotice, ...] = ()
 
     @property
     def victims(self) -> tuple[Victim, ...]:

@@ -4,7 +4,7 @@ What it decides is a list of writes, in order. Until they are made (or not), not
 earlier decision, by this process or another, is found on the NodeClaims themselves.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import TypeGuard
 
 import msgspec
@@ -12,6 +12,8 @@ import msgspec
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.events import DecideDuration, DisruptionWrites, Event
+from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.disruption import (
@@ -88,7 +90,7 @@ class StayNotices:
         return last is None or (kept.message != last[0] and now >= last[1] + TOLD_SECONDS)
 
 
-class Disruptor:
+class Disruptor(LoopPart):
     """Decides about the nodes of a cluster; everything it knows besides the cluster is in its `state`."""
 
     def __init__(
@@ -139,6 +141,21 @@ class Disruptor:
         if self._is_writing or not self._cluster.inventory.claims:
             return None
         return min(self._decides_at, self._carries_at)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the state."""
+        return {"disrupt": self.state}
+
+    def begin(self) -> None:
+        """Take note that another call of `decide` begins: its duration counts only if it looks at nodes."""
+        self._searched_at = None
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Follow the writes of steps, and the time that a look took."""
+        if isinstance(event, DisruptionWrites):
+            self.written(event.created)
+        elif isinstance(event, DecideDuration):
+            self.took(event.seconds)
 
     def steps(self, now: float, awaited: Iterable[VanishedPool] = (), *, is_quiet: bool) -> tuple[Step, ...]:
         """Return what is to be written now; `written` has to be called when that is done.

@@ -7,18 +7,23 @@ Pods and claims have separate watches. If a claim is seen to drop a pod that is 
 until the pod's own events show which kind of deletion it was.
 """
 
+from collections.abc import Mapping
+
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
-from dra_scheduling.devices.ledger import Held, Holder, Source, held_by, holder_of
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.held_room import source_of
 
 
 class PodCooldown(Value, frozen=True, kw_only=True):
@@ -34,40 +39,49 @@ class PodCooldown(Value, frozen=True, kw_only=True):
 
     def source(self, holder: Holder) -> Source:
         """Return the entry of the ledger for one of the allocations."""
-        return Source("cooldown", f"{self.uid}/{holder}")
+        return source_of(_hold_of(self), holder)
 
 
 _ByNode = tuple[dict[str, PodCooldown], dict[str, ClusterEvent]]
 """The cool-down that ends next on each node, and what its end changes there."""
 
 
-class ForcedDeletions:
-    """The pods in cool-down. Methods that change the ledger return which waiting pods should be tried again."""
+class CooldownHolds(LoopPart):
+    """Makes the holds of pods in cool-down. Methods that change them return which pods should be tried again."""
 
-    __slots__ = ("_by_node", "_cluster", "_pods", "_seconds")
+    __slots__ = ("_book", "_by_node", "_cluster", "_seconds")
 
     def __init__(self, cluster: Cluster, seconds: float, state: tuple[PodCooldown, ...] = ()) -> None:
-        self._cluster = cluster
+        self._cluster, self._book = cluster, cluster.holds
         self._seconds = seconds
-        # By uid, in the order in which the cool-downs end.
-        self._pods: dict[str, PodCooldown] = {}
         self._by_node: _ByNode | None = None
+        self._book.watchers.append(self._hold_changed)
         for one in state:
             self._hold(one)
 
     @property
     def state(self) -> tuple[PodCooldown, ...]:
-        """The state from which another one can be made."""
-        return tuple(self._pods.values())
+        """The state from which another one can be made, in the order in which the cool-downs end."""
+        return tuple(sorted(map(_cooldown_of, self._book.of_kind(COOLDOWN)), key=lambda one: one.until))
 
     @property
     def sources(self) -> dict[Source, str]:
         """The entries of the ledger that end with a cool-down, each with the node of its pod."""
-        return {one.source(holder): one.node for one in self._pods.values() for holder in one.allocations}
+        return {source_of(one, name): one.node for one in self._book.of_kind(COOLDOWN) for name in one.allocations}
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the cool-downs."""
+        return {"forced_deletions": self.state}
+
+    def before_change(self, change: ObservedChange) -> ClusterEvent | None:
+        """Hold the devices of a pod before its claim gives them up."""
+        if change.is_removed:
+            return self.replacing(change.value, None, change.now)
+        return None if change.before is None else self.replacing(change.before, change.value, change.now)
 
     def members_of(self, group: ObjectKey) -> list[PodCooldown]:
         """Return the pods in cool-down that name this PodGroup of Kubernetes."""
-        return [one for one in self._pods.values() if ObjectKey(one.pod.namespace, one.group) == group]
+        return [one for one in self.state if ObjectKey(one.pod.namespace, one.group) == group]
 
     def replacing(self, before: object, after: object, now: float) -> ClusterEvent:
         """Observe a change of an object before the cluster does; None stands for no object."""
@@ -78,38 +92,26 @@ class ForcedDeletions:
         uid = before.metadata.uid
         if not isinstance(after, Pod) or after.metadata.uid != uid:
             return self._pod_removed(before, now)
-        return self._release(uid) if uid in self._pods and not after.has_running_containers else ClusterEvent.NOTHING
-
-    def next_time(self) -> float | None:
-        """Return when the next cool-down ends, None if there is none."""
-        return next(iter(self._pods.values())).until if self._pods else None
-
-    def advance(self, now: float) -> ClusterEvent:
-        """Free the devices whose cool-down is over."""
-        wake = ClusterEvent.NOTHING
-        while self._pods and (first := next(iter(self._pods.values()))).until <= now:
-            wake |= self._release(first.uid)
-        return wake
+        return self._release(uid) if self._book and not after.has_running_containers else ClusterEvent.NOTHING
 
     def explained(self, outcome: Outcome) -> Outcome:
         """Return the outcome with the next cool-down that ends on a node where the pod lacks free devices."""
-        if not self._pods or not isinstance(outcome, Unschedulable) or not outcome.wake & ClusterEvent.DEVICES:
+        if not self._book or not isinstance(outcome, Unschedulable) or not outcome.wake & ClusterEvent.DEVICES:
             return outcome
         by_node, changes = self._by_node = self._by_node or self._first_by_node()
+        if not changes:
+            return outcome
         helping = nodes_that_may_help(self._cluster, outcome.pod, changes)
         node = next((name for name in helping if name in self._cluster.nodes), None)
         if node is None:
             return outcome
         first = by_node[node]
-        remark = (
-            f"devices on node {node} are in cool-down until {time_of(first.until)}: "
-            f"pod {first.pod} was deleted while its containers were running"
-        )
+        remark = f"devices on node {node} are in cool-down until {time_of(first.until)}: {_why(first.pod)}"
         return replace(outcome, message=f"{outcome.message}; {remark}")
 
     def _first_by_node(self) -> _ByNode:
         first: dict[str, PodCooldown] = {}
-        for one in self._pods.values():
+        for one in self.state:
             if one.is_gone and one.allocations:
                 first.setdefault(one.node, one)
         return first, dict.fromkeys(first, ClusterEvent.DEVICES)
@@ -117,7 +119,7 @@ class ForcedDeletions:
     def _pod_removed(self, pod: Pod, now: float) -> ClusterEvent:
         if not pod.has_claims or not pod.has_running_containers:
             return self._release(pod.metadata.uid)
-        known = self._pods.pop(pod.metadata.uid, None)
+        known = self._get(pod.metadata.uid)
         allocations = {} if known is None else known.allocations
         return self._hold(replace(self._started(pod, now), is_gone=True, allocations=allocations))
 
@@ -129,14 +131,14 @@ class ForcedDeletions:
         for user in before.status.reserved_for:
             if user.uid in staying:
                 continue
-            known = self._pods.get(user.uid)
+            known = self._get(user.uid)
             pod = self._cluster.pod(ObjectKey(before.metadata.namespace, user.name))
             if known is None and pod is not None and pod.metadata.uid == user.uid and pod.has_running_containers:
                 known = self._started(pod, now)
             members = self.members_of(ObjectKey(before.metadata.namespace, user.name)) if user.is_group else []
             for one in members if known is None else [known]:
                 wake |= self._hold(replace(one, allocations={**one.allocations, holder_of(before): allocation}))
-        if self._pods and (after is None or after.status.allocation != allocation):
+        if self._book and (after is None or after.status.allocation != allocation):
             self._detach_shares(holder_of(before), allocation)
         return wake
 
@@ -147,12 +149,11 @@ class ForcedDeletions:
         """
         if not held_by(holder, allocation).shares:
             return
-        users = [one for one in self._pods.values() if holder in one.allocations]
+        users = [one for one in self.state if holder in one.allocations]
         for one in users:
             allocations = dict(one.allocations)
             allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)
             self._hold(replace(one, allocations=allocations))
-            self._cluster.claims.hold(one.source(holder), Held(""))
 
     def _started(self, pod: Pod, now: float) -> PodCooldown:
         group = pod.spec.scheduling_group.pod_group_name
@@ -160,19 +161,68 @@ class ForcedDeletions:
             uid=pod.metadata.uid, pod=pod.key, node=pod.spec.node_name, until=now + self._seconds, group=group
         )
 
+    def _get(self, uid: str) -> PodCooldown | None:
+        hold = self._book.get(hold_key(COOLDOWN, uid))
+        return None if hold is None else _cooldown_of(hold)
+
     def _hold(self, one: PodCooldown) -> ClusterEvent:
-        self._pods[one.uid] = one
-        self._by_node = None
-        for holder, allocation in one.allocations.items():
-            self._cluster.claims.hold(one.source(holder), held_by(holder, allocation))
+        self._book.put(_hold_of(one))
         # Nothing is free yet, but the pods that wait for these devices get another message.
         return ClusterEvent.DEVICES if one.is_gone and one.allocations else ClusterEvent.NOTHING
 
     def _release(self, uid: str) -> ClusterEvent:
-        one = self._pods.pop(uid, None)
-        if one is None or not one.allocations:
+        if (hold := self._book.get(hold_key(COOLDOWN, uid))) is None:
             return ClusterEvent.NOTHING
-        self._by_node = None
-        for holder in one.allocations:
-            self._cluster.claims.hold(one.source(holder), Held(""))
-        return ClusterEvent.DEVICES
+        self._book.end(hold)
+        return self._book.take_freed()
+
+    def _hold_changed(self, before: Hold | None, now: Hold | None) -> None:
+        if (hold := before or now) is not None and hold.kind == COOLDOWN:
+            self._by_node = None
+
+
+class ForcedDeletions(CooldownHolds):
+    """Cool-downs with their own clock, for a cluster without a loop. In a loop, `HoldEnds` ends them."""
+
+    __slots__ = ()
+
+    def advance(self, now: float) -> ClusterEvent:
+        """Free the devices whose cool-down is over, with all other holds whose time is up."""
+        if not self._book:
+            return ClusterEvent.NOTHING
+        self._book.expire(now)
+        return self._book.take_freed()
+
+    def next_time(self) -> float | None:
+        """Return when the next hold ends, None if there is none."""
+        return self._book.next_time()
+
+
+def _why(pod: ObjectKey) -> str:
+    return f"pod {pod} was deleted while its containers were running"
+
+
+def _hold_of(one: PodCooldown) -> Hold:
+    """Return the entry of the book. It has no reason as long as the pod may yet end in the usual way."""
+    return Hold(
+        kind=COOLDOWN,
+        id=one.uid,
+        node=one.node,
+        reason=f"because {_why(one.pod)}" if one.is_gone else "",
+        until=one.until,
+        allocations=one.allocations,
+        former_pod=one.pod,
+        former_group=one.group,
+    )
+
+
+def _cooldown_of(hold: Hold) -> PodCooldown:
+    return PodCooldown(
+        uid=hold.id,
+        pod=hold.former_pod or ObjectKey("", ""),
+        node=hold.node,
+        until=hold.until or 0.0,
+        is_gone=bool(hold.reason),
+        group=hold.former_group,
+        allocations=hold.allocations,
+    )

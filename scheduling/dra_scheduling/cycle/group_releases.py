@@ -14,7 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import waiting
 from dra_scheduling.cluster.pod_refusals import being_released
 from dra_scheduling.cycle.decisions import Decisions, ReleaseRequest
-from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.promised_jobs import PromisedJobs
 from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.ids import ObjectKey
@@ -31,7 +31,7 @@ _Releases = dict[ClaimRelease, ObjectKey]
 class GroupReleases:
     """Gathers the releases of one call of `decide`."""
 
-    def __init__(self, cluster: Cluster, forced: ForcedDeletions, promises: PromisedJobs) -> None:
+    def __init__(self, cluster: Cluster, forced: CooldownHolds, promises: PromisedJobs) -> None:
         self._cluster, self._forced, self._promises = cluster, forced, promises
         self._requests: dict[tuple[ClaimRelease, ...], Pod] = {}
 

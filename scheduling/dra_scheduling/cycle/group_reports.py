@@ -17,6 +17,8 @@ from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.jobs.kubernetes_trees import object_of
 from dra_scheduling.jobs.membership import NOT_CREATED
+from dra_scheduling.jobs.reached_minimums import REACHED, reached_minimums
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
@@ -47,6 +49,7 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     resources: GroupResources
     details: ReasonDetails | None = None
     disruption: Condition | None = None
+    reached: Condition | None = None
 
     @property
     def is_waiting(self) -> bool:
@@ -56,7 +59,13 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
 
 def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GroupReport:
     """Return the report on a group, given the latest decisions about pending pods."""
-    return _report(cluster, job, cluster.jobs.members(job), waiting)
+    jobs = cluster.jobs
+    report = _report(cluster, job, jobs.members(job), waiting)
+    may_be_stale = job.is_gang and staleness.grace_of(job) < math.inf
+    reached = reached_minimums(jobs, job, cluster.reached_minimums.get(job.key)) if may_be_stale else None
+    if reached is None:
+        return report
+    return replace(report, stale=staleness.stale_condition(jobs, job, reached), reached=reached.condition)
 
 
 def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> Iterator[GroupReport]:
@@ -73,6 +82,7 @@ def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCon
 def _report(
     cluster: Cluster, job: Job, members: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]
 ) -> GroupReport:
+    members = [pod for pod in members if not is_stand_in(pod)]
     placed = [pod for pod in members if cluster.placements.is_committed(pod.key) and not pod.metadata.is_deleting]
     pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
     pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
@@ -84,7 +94,7 @@ def _report(
         placed=len(placed),
         pending=len(pending),
         scheduled=scheduled,
-        stale=_stale(cluster, job, placed),
+        stale=None,
         resources=_resources(cluster, job, placed, pending),
         details=reason_details(cluster, job, scheduled, pending),
     )
@@ -92,9 +102,10 @@ def _report(
 
 def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> Condition | None:
     """Return the condition `Scheduled`, unless it depends on why the pending pods are refused."""
+    gone = cluster.jobs.completed_and_gone(job)
 
     def reach_minimum(pods: Sequence[Pod]) -> bool:
-        return bool(pods) and job.root.is_satisfied(Counter(cluster.jobs.leaf_of(job, pod) for pod in pods))
+        return bool(pods) and job.root.is_satisfied(gone + Counter(cluster.jobs.leaf_of(job, pod) for pod in pods))
 
     if job.fault is None and reach_minimum(placed):
         if reach_minimum([pod for pod in placed if pod.spec.node_name]):
@@ -133,15 +144,6 @@ def _why_pending(cluster: Cluster, pending: Sequence[Pod], waiting: Mapping[Obje
     return refused
 
 
-def _stale(cluster: Cluster, job: Job, placed: Sequence[Pod]) -> Condition | None:
-    parts = staleness.stale_parts(cluster.jobs, job, placed) if staleness.grace_of(job) < math.inf else {}
-    for part, pods in parts.items():
-        if any(pod.spec.node_name for pod in pods):
-            reason = staleness.SUBGROUP_BELOW_MINIMUM if part else staleness.BELOW_MINIMUM
-            return Condition(staleness.STALE, "True", reason, staleness.stale_message(cluster.jobs, job, part, pods))
-    return None
-
-
 def _resources(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> GroupResources:
     if not cluster.queues:
         return GroupResources()
@@ -155,10 +157,14 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
     conditions = with_condition(before.conditions, replace(report.scheduled, last_transition_time=now))
     noted = condition_of(conditions, staleness.STALE)
     # The grace period of the whole gang does not start with that of a subgroup.
-    if noted is not None and (report.stale is None or report.stale.reason != noted.reason):
+    if noted is not None and (report.stale is None or staleness.part_of(report.stale) != staleness.part_of(noted)):
         conditions = without_condition(conditions, staleness.STALE)
     if report.stale is not None:
         conditions = with_condition(conditions, replace(report.stale, last_transition_time=now))
+    if report.reached is None:
+        conditions = without_condition(conditions, REACHED)
+    else:
+        conditions = with_condition(conditions, replace(report.reached, last_transition_time=now))
     if not report.is_waiting:
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled

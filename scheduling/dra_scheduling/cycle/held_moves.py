@@ -2,16 +2,18 @@
 
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.devices.ledger import Held, Source, held_by
-from dra_scheduling.model.base import Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.cluster.held_places import charge_for, controller_of, place_hold
+from dra_scheduling.cycle.lent_holds import places_for, take_back
+from dra_scheduling.jobs.membership import GroupSource
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.holds import MOVE, Beneficiary, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.state.node_state import charge_of
-from dra_scheduling.topology.placed_pods import PlacedPod
 from dra_scheduling.victims.promises import is_leaving
 from dra_scheduling.victims.trials import Trials
 
@@ -25,56 +27,45 @@ class HeldMove(Value, frozen=True):
 
 
 class HeldMoves:
-    """The held places. Only pods of a victim's controller can have one."""
+    """Makes the holds of moves."""
 
     def __init__(self, cluster: Cluster, state: Iterable[HeldMove] = ()) -> None:
-        self._cluster = cluster
-        self._by_owner: dict[str, list[HeldMove]] = {}
-        self.hold(state)
+        self._cluster, self._book = cluster, cluster.holds
+        known = {one.id for one in self._book.of_kind(MOVE)}
+        self.hold(one for one in state if one.victim not in known)
 
     @property
     def state(self) -> tuple[HeldMove, ...]:
-        """The state from which another one can be made."""
-        return tuple(one for moves in self._by_owner.values() for one in moves)
+        """The moves in short; their devices are in the book."""
+        return tuple(map(_move_of, sorted(self._book.of_kind(MOVE), key=lambda one: one.key)))
 
     def next_time(self) -> float | None:
         """Return when the first hold ends by itself."""
-        return min(one.until for one in self.state) if self._by_owner else None
+        return min((one.until for one in self.state), default=None)
 
     def hold(self, moves: Iterable[HeldMove]) -> None:
         """Keep these places from other pods."""
-        for one in moves:
-            self._by_owner.setdefault(_owner(one.place.pod), []).append(one)
-            self._set(one, one.place)
+        self._book.put(*map(self._hold_of, moves))
 
-    def lend(self, pods: Sequence[Pod]) -> list[HeldMove]:
+    def lend(self, pods: Sequence[Pod]) -> list[Hold]:
         """Free the places that are held for these pods, and return them for `take_back` after the pods' turn."""
-        moves = [one for pod in pods for one in self._by_owner.pop(_owner(pod), ())] if self._by_owner else []
-        for one in moves:
-            self._set(one, None)
-        return moves
+        lent = list(places_for(self._cluster, pods).values())
+        self._book.lift(lent)
+        return lent
 
-    def take_back(self, moves: Sequence[HeldMove], pods: Sequence[Pod]) -> bool:
+    def take_back(self, moves: Sequence[Hold], pods: Sequence[Pod]) -> bool:
         """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
-        left = list(moves)
-        for plan in filter(None, (self._cluster.placements.plan_of(pod.metadata.uid) for pod in pods)):
-            if left:
-                likeness = [_likeness(one.place, plan.assignment) for one in left]
-                del left[likeness.index(max(likeness))]
-        self.hold(left)
-        return len(left) < len(moves)
+        return take_back(self._cluster, moves, pods)
 
     def expire(self, now: float) -> bool:
-        """Free the places whose time is up or whose victims stay after all; return whether there were any."""
-        cluster = self._cluster
-        ended = [
-            one
-            for one in self.state
-            if one.until <= now or (cluster.placements.takes_room(one.victim) and not is_leaving(cluster, one.victim))
-        ]
-        for one in ended:
-            self.hold([other for other in self.lend((one.place.pod,)) if other is not one])
-        return bool(ended)
+        """Free the places whose time is up or whose victims stay after all; return whether there were any.
+
+        This is for a cluster without a loop. In a loop, `HoldEnds` does it.
+        """
+        moves = self._book.of_kind(MOVE)
+        self._book.end(*needless_moves(self._cluster))
+        self._book.expire(now)
+        return len(self._book.of_kind(MOVE)) < len(moves)
 
     def rebuild(self) -> None:
         """Find the places again for the victims of promises that another process made."""
@@ -88,28 +79,34 @@ class HeldMoves:
                 places = Trials(cluster, statement, (), SearchBudget()).move((), pods, terms.destinations)
             self.hold(HeldMove(uid, place, seconds_of(terms.expires)) for uid, place in places.items())
 
-    def _set(self, move: HeldMove, place: Assignment | None) -> None:
-        cluster = self._cluster
-        cluster.claims.hold(Source("move", move.victim), Held("") if place is None else _devices(place))
-        # The victim still counts under its own name, and no real name has a space.
-        key = ObjectKey(move.place.pod.metadata.namespace, f"replacement of {move.victim}")
-        cluster.topology.place(key, None if place is None else PlacedPod(place.pod, place.node, is_nominated=True))
-        if (node := cluster.nodes.get(move.place.node)) is not None:
-            node.hold(move.victim, None if place is None else charge_of(place.pod, place.of_node))
-            cluster.changes.changed(move.place.node)
+    def _hold_of(self, move: HeldMove) -> Hold:
+        """Return the hold for the victim's group, whose controllers may be made anew, else for its controller."""
+        cluster, jobs, pod = self._cluster, self._cluster.jobs, move.place.pod
+        hold = place_hold(
+            MOVE,
+            move.victim,
+            move.place,
+            beneficiary=controller_of(pod),
+            reason=f"for the replacement of pod {pod.key}",
+            until=move.until,
+        )
+        victim = cluster.placements.pod_with(move.victim)
+        if victim is None:
+            return hold
+        until = move.until + jobs.replacement_seconds(victim)
+        hold = replace(hold, charge=charge_for(cluster, victim), until=until, former_pod=victim.key)
+        job, member = jobs.job_of(victim), jobs.membership(victim)
+        if member is None or member.source is GroupSource.MEMORY or member.job != job.key:
+            return hold
+        return replace(hold, beneficiary=Beneficiary(*job.key), subgroup=jobs.leaf_of(job, victim))
 
 
-def _owner(pod: Pod) -> str:
-    owner = pod.metadata.controller
-    return "" if owner is None else owner.uid
+def needless_moves(cluster: Cluster) -> list[Hold]:
+    """Return the holds of moves whose victims stay after all."""
+    moves = cluster.holds.of_kind(MOVE)
+    return [one for one in moves if cluster.placements.takes_room(one.id) and not is_leaving(cluster, one.id)]
 
 
-def _devices(place: Assignment) -> Held:
-    parts = [held_by("", one.allocation) for one in place.claims]
-    parts.append(held_by("", None if place.extended is None else place.extended.allocation))
-    devices, shares = (one for part in parts for one in part.devices), (one for part in parts for one in part.shares)
-    return Held(f"the replacement of pod {place.pod.key}", tuple(devices), tuple(shares))
-
-
-def _likeness(held: Assignment, taken: Assignment) -> tuple[bool, int]:
-    return held.node == taken.node, len(set(_devices(held).everything).intersection(_devices(taken).everything))
+def _move_of(hold: Hold) -> HeldMove:
+    place = Assignment(pod=hold.pod or Pod(ObjectMeta()), node=hold.node, of_node=hold.of_node)
+    return HeldMove(hold.id, place, hold.until or 0.0)

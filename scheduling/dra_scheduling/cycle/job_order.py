@@ -57,7 +57,7 @@ class JobOrder:
             # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
             self._touched.clear()
             self._serving = None
-        self._positions, self._refused_early = JobPositions(self._cluster), set()
+        self._positions, self._refused_early = JobPositions(self._cluster, self._arrival), set()
         self._sort_in(now)
         for heap in self._heaps_in_order(decided):
             turn, _, entry = heapq.heappop(heap)
@@ -71,6 +71,9 @@ class JobOrder:
                 limit -= 1
             if limit <= 0 or not self._queue.depth.ready:
                 return
+
+    def _arrival(self, pod: Pod) -> float:
+        return self._queue.arrival(pod) if pod.metadata.uid in self._queue else 0.0
 
     def _sort_in(self, now: float) -> None:
         for entry in self._queue.hand_over(now):

@@ -4,7 +4,7 @@ The queue holds pods. When a member of a gang has its turn, the other pending me
 """
 
 from collections.abc import Generator, Iterable, Sequence
-from contextlib import closing
+from contextlib import closing, nullcontext
 
 from msgspec.structs import replace
 
@@ -14,9 +14,12 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
-from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.group_releases import GroupReleases
+from dra_scheduling.cycle.hold_remarks import held_place_remark, with_remark
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
+from dra_scheduling.cycle.lent_holds import NOTHING_LENT, lent_by_trial, lent_to
+from dra_scheduling.cycle.nodes_and_victims import NodesAndVictims
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.plan_batch import is_for_nodes
 from dra_scheduling.cycle.preempt import Preemption
@@ -24,6 +27,7 @@ from dra_scheduling.cycle.provision import Provisioner
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import keeper_of
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
@@ -33,6 +37,7 @@ from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
+_NO_HOLDS = nullcontext(NOTHING_LENT)
 
 
 class JobTurns:
@@ -43,7 +48,7 @@ class JobTurns:
         cluster: Cluster,
         pods: PendingPods,
         provisioner: Provisioner | None,
-        forced: ForcedDeletions,
+        forced: CooldownHolds,
         preemption: Preemption,
         *,
         deadlines: SearchDeadlines,
@@ -55,8 +60,11 @@ class JobTurns:
         self._order = JobOrder(cluster, pods.queue)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
+        self._lent = NOTHING_LENT
+        """By pod UID, the held places of the job that has its turn."""
         self._preemption, self._promises = preemption, preemption.promises
         self._releases = GroupReleases(cluster, forced, self._promises)
+        self._both = None if provisioner is None else NodesAndVictims(cluster, provisioner, preemption, reporter)
 
     def planned(
         self, provisioner: Provisioner, vanished: VanishedSlices, now: float
@@ -69,11 +77,13 @@ class JobTurns:
                 found.setdefault(uid, self.refused[uid])
             elif uid not in found:
                 yield self._take_turn(pod, found, now)
+        if self._both is not None:
+            self._both.postpone(now)
         outcomes = found.values()
         left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
         kept = {one.pod.metadata.uid for one in left}
         others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
-        with self._reporter.timed(Phase.PLAN):
+        with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
             plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
@@ -90,6 +100,9 @@ class JobTurns:
         due = self._pods.queue.next_time()
         if due is None or due > now:
             return NO_DECISIONS
+        if self._promises.end_mere_waits(now):
+            self.refused.clear()
+            self._pods.queue.wake(self.cluster.holds.take_freed(), now)
         outcomes: dict[str, Outcome] = {}
         spent = 0
         with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
@@ -98,7 +111,12 @@ class JobTurns:
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
                 if spent >= steps:
                     break
-        return self._completed(decided(*self._considered(outcomes.values(), now)))
+        orders = () if self._both is None else self._both.orders(now)
+        for nominated in (one for order in orders for one in order.nominated):
+            outcomes.pop(nominated.pod.metadata.uid, None)
+            self._settle(nominated, now)
+        decisions = decided(*self._considered(outcomes.values(), now))
+        return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
     def _completed(self, decisions: Decisions) -> Decisions:
         return self._promises.added_to(self._releases.added_to(decisions))
@@ -109,29 +127,23 @@ class JobTurns:
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
             others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
-            found, steps = self._with_held_places((pod, *others), budget, now)
+            pods = (pod, *others)
+            with lent_to(self.cluster, pods) if self.cluster.holds else _NO_HOLDS as self._lent:
+                found, steps = self._decide(pods, budget, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
+        remark = held_place_remark(self.cluster, found)
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
-            outcomes[outcome.pod.metadata.uid] = self._forced.explained(outcome)
+            outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
         if pod.metadata.uid not in outcomes:
             # The minimum was met without it, so it has another turn as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
-
-    def _with_held_places(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
-        """Decide about a job, with the places free that consolidation holds for it."""
-        lent = self._promises.moves.lend(pods)
-        try:
-            return self._decide(pods, budget, now)
-        finally:
-            if lent and self._promises.moves.take_back(lent, pods):
-                self._promises.has_released = True
 
     def _decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
@@ -155,10 +167,13 @@ class JobTurns:
             searched, more = self._preemption.delayed(refused, end), 0
         else:
             searched, more = self._preemption.search(refused, now, budget.is_late)
+            if self._both is not None and all(isinstance(one, Refused) for one in searched):
+                self._both.without_victims(refused, now)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
     def _may_evict(self, refused: Sequence[Refused], now: float) -> bool:
-        if not any(map(self._preemption.may_help, refused)):
+        # Only the BindRequest of a real pod can carry evictions.
+        if not any(map(self._preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
             return False
         if self._provisioner is None:
             return True
@@ -168,7 +183,8 @@ class JobTurns:
 
     def _hints(self, pod: Pod) -> NodeHints:
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
-        return NodeHints(failed=self._pods.failed_nodes.get(pod.metadata.uid, ()), only=only)
+        held, failed = self._lent.get(pod.metadata.uid), self._pods.failed_nodes.get(pod.metadata.uid, ())
+        return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
 
     def _considered(self, outcomes: Iterable[Outcome], now: float) -> list[Assignment | PodCondition]:
         """Return what is decided about these pods; those that are to be planned for first are left out."""
@@ -179,10 +195,14 @@ class JobTurns:
             self._settle(told or outcome, now)
             if isinstance(outcome, Unschedulable):
                 self.refused[outcome.pod.metadata.uid] = outcome
+            if isinstance(told, Assignment) and self.cluster.queues:
+                was_promised = told.was_promised or self._promises.is_withdrawn(told.pod)
+                told = replace(told, queue=self.cluster.jobs.queue_to_keep(told.pod), was_promised=was_promised)
             if told is not None:
                 found.append(told)
         return found
 
     def _settle(self, outcome: Outcome | Nominated, now: float) -> None:
         self._pods.settle(outcome, now)
-        self._reporter.decided(outcome)
+        if not is_stand_in(outcome.pod):
+            self._reporter.decided(outcome)

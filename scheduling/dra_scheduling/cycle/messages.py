@@ -10,6 +10,7 @@ from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
+from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.state.assignments import Nominated, Refused, Unschedulable
 
 NOMINATED = "Nominated"
@@ -18,8 +19,10 @@ TIED_TO_PLAN = "WaitingForPlannedPods"
 
 
 def nominated_to_nodeclaim(pod: Pod, claim: NodeClaim) -> Nominated:
-    """Return the message for a pod that waits for a NodeClaim; it stays the same while the node comes up."""
+    """Return the message for a pod that waits for a NodeClaim; only what its provider says changes it."""
     message = f"waits for NodeClaim {claim.name} ({_pool_and_types(claim)})"
+    if answer := launch_answer(claim):
+        message += f", which is not launched yet: {answer}"
     return Nominated(
         pod=pod,
         message=message,
@@ -71,9 +74,9 @@ def plan_only(pod: Pod, claim: NodeClaim) -> Unschedulable:
 
 def not_launched(pod: Pod, claim: NodeClaim) -> Unschedulable:
     """Return the message for a pod whose NodeClaim could not be launched, until another one is made."""
-    why = next(one.message or one.reason for one in claim.status.conditions if one.type == "Launched")
-    message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause: {why}"
-    return _without_node(pod, "NotLaunched", message)
+    why = launch_answer(claim)
+    message = f"no new node: NodeClaim {claim.name} was not launched, another one is made after a pause"
+    return _without_node(pod, "NotLaunched", f"{message}: {why}" if why else message)
 
 
 def plan_failed(pod: Pod) -> Unschedulable:

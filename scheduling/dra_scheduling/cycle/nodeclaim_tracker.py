@@ -8,8 +8,10 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.messages import not_launched
 from dra_scheduling.cycle.queue import backoff
 from dra_scheduling.inventory import Nominee, nominees_of
+from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.provisioning import has_failed, is_double, is_in_flight, was_never_launched
 from dra_scheduling.state.assignments import Unschedulable
 
@@ -27,12 +29,13 @@ class TrackerState(Value, frozen=True, kw_only=True):
     arriving: dict[str, float] = msgspec.field(default_factory=dict)
     unlaunched: dict[str, int] = msgspec.field(default_factory=dict)
     doubtful: tuple[str, ...] = ()
+    answers: dict[str, str] = msgspec.field(default_factory=dict)
 
 
 class NodeClaimTracker:
     """Follows the NodeClaims of a cluster. `arriving` says by pod until when no other node is made for it."""
 
-    __slots__ = ("_cluster", "_doubtful", "_over", "_unlaunched", "arriving")
+    __slots__ = ("_answers", "_cluster", "_doubtful", "_over", "_unlaunched", "arriving")
 
     def __init__(self, cluster: Cluster, state: TrackerState = TrackerState()) -> None:  # noqa: B008  it is frozen
         self._cluster = cluster
@@ -41,6 +44,7 @@ class NodeClaimTracker:
         # What a provider cannot launch it may refuse for hours, while its types are still said to be available.
         self._unlaunched = dict(state.unlaunched)
         self._doubtful = dict.fromkeys(state.doubtful)
+        self._answers = dict(state.answers)
 
     @property
     def state(self) -> TrackerState:
@@ -50,6 +54,7 @@ class NodeClaimTracker:
             arriving=dict(self.arriving),
             unlaunched=dict(self._unlaunched),
             doubtful=tuple(self._doubtful),
+            answers=dict(self._answers),
         )
 
     @property
@@ -74,6 +79,14 @@ class NodeClaimTracker:
         self._unlaunched.pop(uid, None)
         self.arriving.pop(uid, None)
 
+    def has_news(self, name: str) -> bool:
+        """Whether the provider says something else of the launch than when this was last asked."""
+        claim = self._cluster.inventory.claims.get(name)
+        before, answer = self._answers.pop(name, ""), "" if claim is None else launch_answer(claim)
+        if answer:
+            self._answers[name] = answer
+        return answer != before
+
     def is_over(self, name: str) -> bool:
         """Whether the NodeClaim is not on its way any more."""
         claim = self._cluster.inventory.claims.get(name)
@@ -89,9 +102,10 @@ class NodeClaimTracker:
             return ()
         self._over.add(name)
         refused = tuple(self._back_off(claim, now)) if was_never_launched(claim) else ()
-        if not claim.metadata.is_deleting and not has_failed(claim):
-            until = now + ARRIVAL_SECONDS
-            self.arriving |= {one.uid: until for one in nominees_of(claim) if self._is_waiting(one)}
+        # Karpenter deletes a NodeClaim that fails before its types are backed off.
+        if is_delegated(claim) or not (claim.metadata.is_deleting or has_failed(claim)):
+            for one in filter(self._is_waiting, nominees_of(claim)):
+                self.arriving[one.uid] = max(now + ARRIVAL_SECONDS, self.arriving.get(one.uid, 0.0))
         return refused
 
     def _back_off(self, claim: NodeClaim, now: float) -> Iterator[Unschedulable]:

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import place_in
-from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, Job, JobKey
 from dra_scheduling.jobs.membership import LAST_TASK, task_order
 from dra_scheduling.model.pods import Pod, Rank
 
@@ -57,8 +57,10 @@ def in_turn(cluster: Cluster, pods: Iterable[Pod], arrival: Callable[[Pod], floa
 class JobPositions:
     """Where pods stand by their jobs, for one run of decisions. The members of a job are counted once."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, arrival: Callable[[Pod], float] = lambda _: 0.0) -> None:
         self._cluster = cluster
+        self._arrival = arrival
+        self._ages: dict[JobKey, Age] = {}
         self._missing: dict[JobKey, int] = {}
 
     def turn(self, pod: Pod, arrived: float) -> JobTurn:
@@ -71,8 +73,11 @@ class JobPositions:
             missing, age, rank, task = 1, (pod.metadata.creation_timestamp, arrived), pod.rank, LAST_TASK
         else:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
-            # A task priority goes before the order in which the members arrived.
-            age = (job.created, arrived if task == LAST_TASK else 0.0)
+            if job.is_gang and missing > 0:
+                age = self._age_of(job)
+            else:
+                # A task priority goes before the order in which the members arrived.
+                age = (job.created, arrived if task == LAST_TASK else 0.0)
         fullness = Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
         return JobTurn(queue, -job.priority, place is None, place or 0, fullness, age, rank, task, pod.rank)
 
@@ -88,6 +93,22 @@ class JobPositions:
         job = self._cluster.jobs.group_of(pod)
         if job is not None and self._missing.get(job.key, -1) >= 0 and not self._cluster.is_pending(pod):
             del self._missing[job.key]
+
+    def _age_of(self, gang: Job) -> Age:
+        """Return the age of a gang by its first pod, so that it does not depend on which members are ready.
+
+        As in kube-scheduler, the creation of a group of Kubernetes does not count. As in KAI, that of the others does.
+        """
+        if gang.key not in self._ages:
+            alive = (
+                pod for pod in self._cluster.jobs.members(gang) if not (pod.is_finished or pod.metadata.is_deleting)
+            )
+            created, arrived = min(
+                ((pod.metadata.creation_timestamp, self._arrival(pod)) for pod in alive), default=("", 0.0)
+            )
+            is_of_kubernetes = gang.key.kind in {KUBERNETES_GROUP, COMPOSITE_GROUP}
+            self._ages[gang.key] = (created if is_of_kubernetes else gang.created, arrived)
+        return self._ages[gang.key]
 
     def _missing_of(self, job: Job) -> int:
         """Return how many pods the job lacks; negative if it has a surplus."""

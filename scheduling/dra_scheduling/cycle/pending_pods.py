@@ -1,12 +1,15 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
 
+from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.failed_nodes import with_failure
+from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
 from dra_scheduling.model.base import Value
@@ -30,7 +33,7 @@ class PendingState(Value, frozen=True, kw_only=True):
     refused_evictions: dict[str, RefusedEviction] = field(default_factory=dict)
 
 
-class PendingPods:
+class PendingPods(LoopPart):
     """The queue of a cluster's pending pods, and the pods that are decided and not written yet (`in_flight`)."""
 
     def __init__(self, cluster: Cluster, forget: Callable[[str], None], state: PendingState | None = None) -> None:
@@ -56,6 +59,35 @@ class PendingPods:
             failed_nodes=dict(self.failed_nodes),
             refused_evictions=dict(self._cluster.refused_evictions.state),
         )
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the queue, and what is known of writes and binds."""
+        return {"pending": self.state}
+
+    def next_time(self) -> float | None:
+        """Return when the next pod has a turn."""
+        return self.queue.next_time()
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Forget a pod that is removed, or whose name another one takes."""
+        if change.is_removed and isinstance(change.value, Pod):
+            self.forget(change.value.metadata.uid)
+        elif change.before is not None:
+            self.replaced(change.value)
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Keep the queue true to the cluster."""
+        (self.removed if change.is_removed else self.changed)(change.value, change.now)
+
+    def observe_event(self, event: Event, now: float) -> None:
+        """Follow the writes of decisions about pods."""
+        match event:
+            case BindRequestWrite(_, uid, WriteResult.DONE | WriteResult.UNSETTLED):
+                self.written(uid)
+            case BindRequestWrite(pod, uid):
+                self.not_written(pod, uid, now)
+            case _:
+                pass
 
     def restore(self, requests: Iterable[BindRequest]) -> None:
         """Take note of the BindRequests that were there when the state was kept."""

@@ -4,10 +4,11 @@ import heapq
 
 import msgspec
 
+from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.node_unschedulable import starts_with_node
 from dra_scheduling.model.base import Value
-from dra_scheduling.state.assignments import Refused
+from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.preemptor import refused_among
 
 MOST_PODS = 2_000
@@ -17,7 +18,8 @@ MOST_PODS = 2_000
 class PlanSettings(Value, frozen=True, kw_only=True):
     """How nodes are planned. With `is_trial` pods are told what would be made, and nothing is.
 
-    A node made for a pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most.
+    A node made for a pod is waited for while it has a taint that nobody planned with, `gate_seconds` at most. With
+    `minds_karpenter` no node is planned for a pod that Karpenter may be at work for.
     """
 
     idle_seconds: float = 1.0
@@ -25,6 +27,7 @@ class PlanSettings(Value, frozen=True, kw_only=True):
     most_pods: int = MOST_PODS
     is_trial: bool = False
     gate_seconds: float = 900.0
+    minds_karpenter: bool = False
 
 
 class BatchState(Value, frozen=True, kw_only=True):
@@ -128,3 +131,8 @@ def is_for_nodes(cluster: Cluster, outcome: Refused) -> bool:
     """Whether a plan could help: the nodes refuse the pod, and it is no daemon that only waits for its own node."""
     is_refused = bool(refused_among(cluster, (outcome,))) and all(reason.nodes for reason in outcome.reasons)
     return is_refused and not starts_with_node(outcome.pod)
+
+
+def is_over_limit(outcome: Outcome) -> bool:
+    """Whether a limit or quota of its queue refuses the pod, which victims could change."""
+    return isinstance(outcome, Refused) and any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in outcome.reasons)

@@ -1,6 +1,7 @@
 """The part of the loop that searches victims for a job that no node takes."""
 
-from collections.abc import Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Mapping, Sequence
+from functools import cached_property
 from math import inf
 
 from msgspec.structs import replace
@@ -10,15 +11,19 @@ from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.decided_evictions import DecidedEvictions, DecidedState
 from dra_scheduling.cycle.messages import is_tied_to_plan
+from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
+from dra_scheduling.victims.last_check import ForJob, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import Victims
 
 NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
@@ -28,16 +33,32 @@ PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
 
 
-class Preemption:
+class Preemption(LoopPart):
     """Searches victims, and has their places promised."""
 
     def __init__(
-        self, cluster: Cluster, settings: EvictionSettings, promises: PromisedJobs, paused: Mapping[str, PausedSearch]
+        self,
+        cluster: Cluster,
+        settings: EvictionSettings,
+        promises: PromisedJobs,
+        paused: Mapping[str, PausedSearch],
+        evictions: DecidedEvictions | None = None,
+        end_holds: Callable[[float], object] | None = None,
     ) -> None:
+        self._end_holds = end_holds or promises.moves.expire
         self._cluster, self.settings, self.promises = cluster, settings, promises
+        self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
         self.pauses = SearchPauses(paused)
-        self._occupants: Occupants | None = None
         self._results: dict[Hashable, SearchResult] = {}
+
+    @cached_property
+    def occupants(self) -> Occupants:
+        """The possible victims; nothing is kept about them until the first search."""
+        return Occupants(self._cluster)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the paused searches."""
+        return {"paused_searches": self.pauses.state}
 
     def begin(self) -> None:
         """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
@@ -61,16 +82,24 @@ class Preemption:
         if preemptor is None:
             return refused, 0
         # The victim of a promise that has just ended may be chosen again, and must not have two places then.
-        self.promises.has_released |= self.promises.moves.expire(now)
+        self._end_holds(now)
         result = self._result(preemptor, now, is_late)
         if result.victims is not None:
-            # Nothing else would wake a gang for which the search found a place that is free already.
-            self.promises.has_released |= not result.victims.pods
-            return self.promises.make(preemptor.pods, result.victims, now), result.steps + PROMISE_STEPS
+            if not result.victims.pods:
+                # Nothing else would wake a gang for which the search found a place that is free already.
+                self._cluster.holds.wake()
+            waiting = self.promises.make(preemptor.pods, result.victims, now)
+            is_victim = self._cluster.placements.is_victim
+            paid = (unit.occupants for unit in result.victims.units if unit.tier != FREE)
+            self._evictions.decided(([one.pod for one in unit if is_victim(one.uid)] for unit in paid), now)
+            return waiting, result.steps + PROMISE_STEPS
         if result.retry_at < inf:
             self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
         if not result.message:
-            return refused, result.steps
+            # A running gang may wait for the place of a pod that begins to terminate.
+            is_running = preemptor.job.key in self._cluster.reached_minimums
+            woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
+            return woken, result.steps
         told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
         return told, result.steps
 
@@ -87,14 +116,17 @@ class Preemption:
         if key in self._results:
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
-        occupants = self._occupants = self._occupants or Occupants(self._cluster)
+        occupants = self.occupants
         turn = self.pauses.next_turn(preemptor, now)
         result = find_victims(occupants, preemptor, self.settings, now, turn, is_late)
-        if result.victims is not None:
-            if self.settings.mode is EvictionMode.ON:
+        if (found := result.victims) is not None:
+            if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
+                result = replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
+            elif self.settings.mode is EvictionMode.ON:
                 self.pauses.forget(preemptor.uid)
                 return result
-            result = replace(result, victims=None, message=_report(result.victims))
+            else:
+                result = replace(result, victims=None, message=_report(found))
         else:
             idle, steps = idle_claims_in_the_way(self._cluster, preemptor)
             message = "; ".join(filter(None, (result.message, idle)))
@@ -105,7 +137,7 @@ class Preemption:
 
 def _report(found: Victims) -> str:
     nodes = in_short(sorted({one.node for one in found.assignments}), SHOWN_VICTIMS)
-    names = sorted(str(one.pod.key) for one in found.pods if not one.is_leaving)
+    names = sorted(one.title for one in found.pods if not one.is_leaving)
     if not found.pods:
         return f"the search for victims found free room on {nodes}, but DRA_EVICTION is report"
     if not names:

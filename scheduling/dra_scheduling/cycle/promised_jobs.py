@@ -3,16 +3,19 @@
 The promises themselves are in the cluster, which also reads them from BindRequests.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS
+from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
 from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.held_moves import HeldMove, HeldMoves
+from dra_scheduling.cycle.held_replacements import was_evicted
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.model.claims import ResourceClaim
@@ -30,18 +33,59 @@ WRITE_SECONDS = 1.0
 MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMAINS | ClusterEvent.CLAIMS
 
 
-class PromisedJobs:
+class PromisedJobs(LoopPart):
     """Gathers what happens to promises during one call of `decide`."""
 
-    def __init__(self, cluster: Cluster, pods: PendingPods, reporter: CycleReporter, moves: Iterable[HeldMove]) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        pods: PendingPods,
+        reporter: CycleReporter,
+        moves: Iterable[HeldMove],
+        heirs: Iterable[str] = (),
+    ) -> None:
         self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
         self.moves = HeldMoves(cluster, moves)
         self._made: dict[str, Assignment] = {}
         self._withdrawn: dict[str, Assignment] = {}
+        self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
+        """The pods whose promises may have nothing left to wait for."""
+        self._heirs = set(heirs)
+        """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
         self.retries: dict[str, float] = {}
         """By pod UID, when a pod has another turn even if nothing happens."""
-        self.has_released = False
-        """Whether a promise has ended, so that other pods may fit."""
+
+    @property
+    def has_released(self) -> bool:
+        """Whether a promise or a hold has ended, so that other pods may fit. The book of holds keeps this."""
+        return self._cluster.holds.has_freed
+
+    @has_released.setter
+    def has_released(self, is_released: bool) -> None:
+        if is_released:
+            self._cluster.holds.wake()
+        else:
+            self._cluster.holds.take_freed()
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the promises, and the places of the pods that they move."""
+        heirs = tuple(sorted(filter(self._placements.promise_of, self._heirs)))
+        return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": heirs}
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Follow victims, their claims and promised nodes."""
+        self.observe(change.value, change.now)
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Take over the moves and promises of an earlier leader."""
+        if isinstance(event, LeadershipChanged) and event.is_leading:
+            self.moves.rebuild()
+            promises = self._placements.promised()
+            self._touched = {one.assignment.pod.metadata.uid for one in promises}
+            evicted = {pod.metadata.uid for pod in self._placements.pods.values() if promises and was_evicted(pod)}
+            for one in (each.assignment for each in promises):
+                if one.promise and not evicted.isdisjoint(one.promise.awaited):
+                    self._heirs.add(one.pod.metadata.uid)
 
     def observe(self, value: KubernetesObject, now: float) -> None:
         """Give a turn at once to pods whose last victim or claim is gone, or whose node is lost."""
@@ -54,10 +98,55 @@ class PromisedJobs:
         elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim):
             waiting = placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
             due = [one for one in waiting if not placements.awaits_victims(one)]
+            self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
+            if len(self._touched) > 2 * len(self._pods.queue):
+                # A replica that only stands by never ends any.
+                self._touched = set(filter(placements.promise_of, self._touched))
         else:
             return
         for one in due:
             self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def end_mere_waits(self, now: float) -> bool:
+        """Withdraw the promises that evicted nobody, once their places are free; return whether there were any.
+
+        Who gets such a promise depends on who happens to search first. The order of the queues is to give the place.
+        """
+        cluster, queue, ended = self._cluster, self._pods.queue, False
+        touched, self._touched = self._touched if cluster.queues else set(), set()
+        while touched:
+            if (promise := self._placements.promise_of(touched.pop())) is None:
+                continue
+            pod = promise.assignment.pod
+            pods = (pod, *other_members(cluster, pod))
+            held, uids = self.held_by(pods), {one.metadata.uid for one in pods}
+            touched -= uids
+            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._was_mere_wait(held):
+                self.withdraw(held)
+                queue.retry_at(pod.metadata.uid, now)
+                ended = True
+        return ended
+
+    def is_withdrawn(self, pod: Pod) -> bool:
+        """Whether the pod has lost a promise in this call, whose BindRequest is still there."""
+        return pod.metadata.uid in self._withdrawn
+
+    def _was_mere_wait(self, held: Sequence[Promise]) -> bool:
+        terms = [one.assignment.promise for one in held if one.assignment.promise]
+        if any(one.victims for one in terms) or not any(one.awaited for one in terms):
+            return False
+        if any(one.assignment.pod.metadata.uid in self._heirs for one in held):
+            return False
+        job = self._cluster.jobs.job_of(held[0].assignment.pod)
+        if job.is_gang and (tally := self._cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
+            # Its running members would be stranded.
+            return False
+        return all(self._has_freed_claims(one) or not self._placements.awaits_victims(one) for one in held)
+
+    def _has_freed_claims(self, promise: Promise) -> bool:
+        """Whether the devices are free, which may be seen before the end of their pods."""
+        claims = filter(None, map(self._cluster.claims.get, promise.victim_claims))
+        return bool(promise.victim_claims) and all(one.status.allocation is None for one in claims)
 
     def held_by(self, pods: Iterable[Pod]) -> list[Promise]:
         """Return the promises of these pods."""
@@ -102,7 +191,12 @@ class PromisedJobs:
 
     def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
         """Promise the victims' place to the job, and return what its pods wait for."""
+        # Held places need no eviction. Those of a gang with running victims go with the first of these.
+        later = {one for unit in found.units if not all(each.hold for each in unit.occupants) for one in unit.occupants}
+        self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
+        found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
+        self._note_heirs(found)
         displaced = self.held_by(one.pod for one in found.pods if one.standing.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)
@@ -111,6 +205,16 @@ class PromisedJobs:
             self._placements.promise(as_promise(assignment))
             self._made[assignment.pod.metadata.uid] = assignment
         return self._waiting(pods)
+
+    def _note_heirs(self, found: Victims) -> None:
+        if len(self._heirs) > 2 * len(self._pods.queue):
+            self._heirs = set(filter(self._placements.promise_of, self._heirs))
+        uids = {one.pod.metadata.uid for one in found.assignments}
+        is_victim = self._placements.is_victim
+        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._heirs for one in found.pods):
+            self._heirs |= uids
+        else:
+            self._heirs -= uids
 
     def told(self, outcome: Outcome) -> Nominated | None:
         """Return the condition of a pod that has a promise."""
@@ -146,7 +250,7 @@ class PromisedJobs:
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
         for one in held:
             uid = one.assignment.pod.metadata.uid
-            self.has_released = True
+            self._cluster.holds.wake()
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)
             if self._made.pop(uid, None) is None:

@@ -4,7 +4,7 @@ A pod is planned for once nothing more has joined the batch for a moment, since 
 most one plan is being written at any time: the next one starts from what the API server made of it.
 """
 
-from collections.abc import Generator, Sequence
+from collections.abc import Generator, Mapping, Sequence
 
 import msgspec
 
@@ -16,6 +16,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
+from dra_scheduling.cycle.left_pods import LEFT, LeftPods
 from dra_scheduling.cycle.messages import (
     combine,
     is_tied_to_plan,
@@ -27,7 +28,7 @@ from dra_scheduling.cycle.messages import (
     plan_only,
 )
 from dra_scheduling.cycle.nodeclaim_tracker import NodeClaimTracker
-from dra_scheduling.cycle.plan_batch import PlanBatch, PlanSettings, is_for_nodes
+from dra_scheduling.cycle.plan_batch import PlanBatch, PlanSettings, is_for_nodes, is_over_limit
 from dra_scheduling.cycle.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.planned_pods import PlannedPods
 from dra_scheduling.cycle.provision_state import ProvisionState
@@ -36,6 +37,7 @@ from dra_scheduling.cycle.terminating_pods import TerminatingPods
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning import (
     Nomination,
@@ -47,7 +49,8 @@ from dra_scheduling.provisioning import (
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
 from dra_scheduling.provisioning.provisioning_result import unplaced
-from dra_scheduling.provisioning.waiting_gangs import gang_of
+from dra_scheduling.provisioning.waiting_gangs import gang_of, has_node_for_victims, needing_victims
+from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused
 from dra_scheduling.wire import KubernetesObject
 
@@ -83,9 +86,12 @@ class Provisioner:
         self._terminating = TerminatingPods(known.terminating)
         self._backoff = BackoffTimers(known.backoff)
         self._refusals = PlanRefusals(cluster, known.refusals)
+        self._left = LeftPods(cluster, self._refusals, known.left_since)
         self.planned = PlannedPods(cluster, known.chosen_nodes)
         self._waiting_for_node = dict.fromkeys(known.waiting_for_node)
         self._orders = {order.claim.name: order for order in known.orders}
+        self.victim_pauses = dict(known.victim_pauses)
+        """By the UID of a job's first pod, until when no nodes are planned that need victims as well."""
         cluster.gang_nodes.update(known.holds)
 
     @property
@@ -99,6 +105,8 @@ class Provisioner:
             refusals=self._refusals.state,
             chosen_nodes=dict(self.planned.chosen),
             waiting_for_node=tuple(self._waiting_for_node),
+            victim_pauses=dict(self.victim_pauses),
+            left_since=dict(self._left.since),
             orders=tuple(self._orders.values()),
             holds=dict(self._cluster.gang_nodes.holds),
         )
@@ -108,8 +116,12 @@ class Provisioner:
         """How many pods are to be planned for."""
         return len(self._batch)
 
+    @property
+    def _is_beside_karpenter(self) -> bool:
+        return self._settings.minds_karpenter and bool(karpenter_pools(self._cluster))
+
     def changed(self, value: KubernetesObject, change: ClusterEvent, now: float) -> tuple[str, ...]:
-        """Take note of an object that the cluster took in; return the NodeClaims that nobody need wait for any more."""
+        """Take note of an object that the cluster took in; return the NodeClaims whose pods are to look again."""
         if change:
             self._refusals.changed(change)
         names: tuple[str, ...] = ()
@@ -123,6 +135,9 @@ class Provisioner:
                     self._tracker.doubt(value)
             case InstanceType():
                 self._backoff.changed(value.name, self._cluster.inventory.instance_type(value.name), now)
+            case NodePool() if change and self._is_beside_karpenter:
+                # Their pods may still show the reason that Karpenter acts on.
+                return tuple(self._cluster.inventory.claims)
             case Node():
                 names = self._cluster.inventory.claims_of_node(value)
             case _:
@@ -130,7 +145,7 @@ class Provisioner:
         over = tuple(name for name in names if self._tracker.is_over(name))
         for refused in (one for name in over for one in self._tracker.end(name, now)):
             self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
-        return over
+        return tuple(name for name in names if self._tracker.has_news(name) or name in over)
 
     def backoff_ended(self, now: float) -> ClusterEvent:
         """Take note of the time; return whom it could help that instance types may be tried again."""
@@ -163,17 +178,19 @@ class Provisioner:
         self._tracker.arriving.pop(uid, None)
         self._refusals.drop(uid)
         self._waiting_for_node.pop(uid, None)
+        self._left.since.pop(uid, None)
 
     def consider(self, outcome: Outcome, now: float) -> Outcome | Nominated | None:
         """Return what the pod is to be told, or None for a pod that is going to be planned for first."""
         uid = outcome.pod.metadata.uid
-        if not isinstance(outcome, Refused) or not is_for_nodes(self._cluster, outcome):
-            self.forget(uid)
-            return outcome
-        keeper = keeper_of(self._cluster, outcome.pod)
-        if keeper is not None:
+        is_planned = isinstance(outcome, Refused) and is_for_nodes(self._cluster, outcome)
+        # A pod over its limit has a NodeClaim if victims are to make room in its queue once the node is there.
+        if (is_planned or is_over_limit(outcome)) and (keeper := keeper_of(self._cluster, outcome.pod)):
             self._drop(uid)
             return nominated_to_nodeclaim(outcome.pod, keeper)
+        if not isinstance(outcome, Refused) or not is_planned:
+            self.forget(uid)
+            return outcome
         if not self._cluster.inventory.pools:
             # A pod may be seen before the NodePool that was there before it.
             return msgspec.structs.replace(outcome, wake=outcome.wake | ClusterEvent.SUPPLY)
@@ -184,6 +201,9 @@ class Provisioner:
 
     def has_given_up(self, outcome: Refused, now: float) -> bool:
         """Whether no new node can help the pod: there is no NodePool, a plan said so just now, or a launch failed."""
+        if has_node_for_victims(self._cluster, outcome.pod):
+            # Its nodes are all there, and are held for it only for a moment longer.
+            return True
         known = self._refusals.get(outcome.pod.metadata.uid)
         if known is not None:
             return known.is_current or not known.since or now < known.since + REPLAN_SECONDS
@@ -260,15 +280,20 @@ class Provisioner:
         NodeClaims count as being written until `written` or `not_written` is called for each.
         """
         of_nodes = {one.pod.metadata.uid: one for one in refused}
-        plans = yield from self._plans([one.pod for one in refused], expected, now)
+        pods, is_beside = [one.pod for one in refused], self._is_beside_karpenter
+        left = self._left.among(pods, now) if is_beside else frozenset()
+        plans = yield from self._plans([pod for pod in pods if pod.metadata.uid not in left], expected, now)
         results = [with_stuck_gangs_refused(self._cluster, one, of_nodes) for one in plans]
         claims: dict[str, NodeClaim] = {}
         for result in results:
             self.planned.follow(result)
             claims |= {claim.name: claim for claim in (*result.created, *result.extended)}
         waiting: dict[str, list[Nominated]] = {name: [] for name in claims}
-        conditions: list[PodCondition] = []
+        conditions: list[PodCondition] = [self._leave(one, now) for uid, one in of_nodes.items() if uid in left]
         for nomination in (one for result in results for one in result.nominations):
+            if is_beside:
+                # Told again, an old refusal would hand the pod to Karpenter.
+                self._refusals.drop(nomination.pod.metadata.uid)
             claim = claims.get(nomination.node_claim)
             if claim is not None and not self._settings.is_trial:
                 waiting[claim.name].append(nominated_to_nodeclaim(nomination.pod, claim))
@@ -285,6 +310,38 @@ class Provisioner:
                 for name, claim in claims.items()
             }
         return Decisions(conditions=tuple(conditions), node_claims=tuple(self._orders.values()))
+
+    @property
+    def may_launch(self) -> bool:
+        """Whether plans can lead to nodes."""
+        return bool(self._cluster.inventory.pools) and not self._settings.is_trial
+
+    @property
+    def is_writing(self) -> bool:
+        """Whether the last plan is still being written."""
+        return bool(self._orders)
+
+    def options(self, now: float, existing: Mapping[str, str]) -> PlanOptions:
+        """Return the options of a plan that begins now."""
+        return PlanOptions(
+            now=_moment(now),
+            overdue=_moment(now - OVERDUE_SECONDS),
+            gate_seconds=self._settings.gate_seconds,
+            budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
+            existing=existing,
+        )
+
+    def order(self, result: ProvisioningResult) -> tuple[NodeClaimOrder, ...]:
+        """Count the NodeClaims of a plan that needs victims as being written, and return their orders."""
+        created = {claim.name: needing_victims(claim) for claim in result.created}
+        for claim in (*created.values(), *result.extended):
+            self._cluster.inventory.assume(claim)
+            pods = [one.pod for one in result.nominations if one.node_claim == claim.name]
+            for pod in pods:
+                self._drop(pod.metadata.uid)
+            nominated = tuple(nominated_to_nodeclaim(pod, claim) for pod in pods)
+            self._orders[claim.name] = NodeClaimOrder(claim=claim, is_new=claim.name in created, nominated=nominated)
+        return tuple(self._orders.values())
 
     def written(self, name: str) -> int:
         """Take note that a NodeClaim is in the API; return for how many pods it was created or extended."""
@@ -316,14 +373,8 @@ class Provisioner:
     ) -> Generator[int, None, tuple[ProvisioningResult, ...]]:
         if not pods:
             return ()
-        options = PlanOptions(
-            now=_moment(now),
-            overdue=_moment(now - OVERDUE_SECONDS),
-            gate_seconds=self._settings.gate_seconds,
-            budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
-            expected=expected,
-            existing={pod.metadata.uid: node for pod in pods if (node := self.planned.only_node(pod)) is not None},
-        )
+        existing = {pod.metadata.uid: node for pod in pods if (node := self.planned.only_node(pod)) is not None}
+        options = msgspec.structs.replace(self.options(now, existing), expected=expected)
         self._reporter.planning(pods, options.now)
         try:
             result = yield from self._plan_once(pods, options)
@@ -363,15 +414,20 @@ class Provisioner:
         self._waiting_for_node[uid] = None
         if gang := gang_of(self._cluster, nomination.pod):
             self._refusals.drop(uid)
+        if gang or refused.wake & ClusterEvent.DOMAINS:
             self._batch.postpone(uid, now + TIED_SECONDS, refused)
-            return nominated_with_gang(nomination.pod, nomination.node, gang.key)
-        if refused.wake & ClusterEvent.DOMAINS:
-            self._batch.postpone(uid, now + TIED_SECONDS, refused)
+            if gang and self._cluster.inventory.claims:
+                return nominated_with_gang(nomination.pod, nomination.node, gang.key)
             return nominated_behind_others(nomination.pod, nomination.node)
         self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
         if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
             return combine(refused, unplaced(nomination.pod, (waiting,)))
         return nominated_to_node(nomination.pod, nomination.node)
+
+    def _leave(self, outcome: Refused, now: float) -> Refused:
+        """Return what a pod is told that is not planned for yet, because it is Karpenter's turn."""
+        self._batch.postpone(outcome.pod.metadata.uid, now + REPLAN_SECONDS, outcome)
+        return self._keep(outcome, unplaced(outcome.pod, (LEFT,)), now)
 
     def _keep(self, outcome: Refused, refused: Refused, now: float) -> Refused:
         uid = outcome.pod.metadata.uid

@@ -21,5 +21,7 @@ class ProvisionState(Value, frozen=True, kw_only=True):
     refusals: dict[str, KeptRefusal] = msgspec.field(default_factory=dict)
     waiting_for_node: tuple[str, ...] = ()
     chosen_nodes: dict[str, str] = msgspec.field(default_factory=dict)
+    victim_pauses: dict[str, float] = msgspec.field(default_factory=dict)
+    left_since: dict[str, float] = msgspec.field(default_factory=dict)
     orders: tuple[NodeClaimOrder, ...] = ()
     holds: dict[str, NodeHold] = msgspec.field(default_factory=dict)

@@ -16,6 +16,7 @@ from dra_scheduling.cycle.record import (
     read_line,
 )
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.model.formats import NOMINATED_PODS_VERSION, VERSION_KEY
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -76,10 +77,17 @@ def replay(lines: Iterable[bytes]) -> Replayed:
             continue
         calls += 1
         late += len(moment.content.late)
-        if made != moment.content.decisions:
+        if made != moment.content.decisions and _first_version_unsaid(made) != moment.content.decisions:
             divergence = Divergence(line=number, at=moment.at, recorded=moment.content.decisions, replayed=made)
             break
     return Replayed(objects=found.objects, events=events, decisions=calls, late=late, divergence=divergence)
+
+
+def _first_version_unsaid(decisions: bytes) -> bytes:
+    """Return decisions as the releases wrote them whose annotations had no format version."""
+    for said in (rf"\"{VERSION_KEY}\":1,", f',"{NOMINATED_PODS_VERSION}":"1"'):
+        decisions = decisions.replace(said.encode(), b"")
+    return decisions
 
 
 def with_decisions_of_now(lines: Sequence[bytes]) -> list[bytes]:

@@ -5,27 +5,29 @@ events, the outcomes of the loop's own writes included, and what is to be done i
 """
 
 from collections.abc import Generator, Iterable
+from dataclasses import dataclass
 from typing import Any, cast
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cluster.statement import StatementDecisions
+from dra_scheduling.cycle.decided_evictions import DecidedEvictions
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (
-    BindRequestWrite,
-    DecideDuration,
-    DisruptionWrites,
     Event,
     LeadershipChanged,
-    NodeClaimWrite,
     ObjectChanged,
     ObjectRemoved,
-    WriteResult,
     changes_cluster,
 )
-from dra_scheduling.cycle.forced_deletions import ForcedDeletions
+from dra_scheduling.cycle.forced_deletions import CooldownHolds
+from dra_scheduling.cycle.held_replacements import HeldReplacements
+from dra_scheduling.cycle.hold_ends import HoldEnds
 from dra_scheduling.cycle.job_turns import LEAST_STEPS, JobTurns
+from dra_scheduling.cycle.leaders import Leaders
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
+from dra_scheduling.cycle.new_nodes import NewNodes
+from dra_scheduling.cycle.part import LoopParts, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.preempt import Preemption
 from dra_scheduling.cycle.promised_jobs import PromisedJobs
@@ -35,11 +37,9 @@ from dra_scheduling.cycle.reporter import SILENT, CycleReporter
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.share_changes import ShareChanges
 from dra_scheduling.cycle.stale_gangs import StaleGangs
-from dra_scheduling.cycle.terminating_pods import begins_to_terminate
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.victim_changes import VictimChanges
-from dra_scheduling.disruption import Step
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.bindrequests import BindRequest
@@ -49,6 +49,15 @@ from dra_scheduling.victims.settings import EvictionMode
 from dra_scheduling.wire import KubernetesObject, key_of
 
 AT_ONCE = 0.0
+
+
+@dataclass(slots=True)
+class _Call:
+    """One call of `decide`. Pods are placed at most once in it, and not while too many decisions are unwritten."""
+
+    now: float
+    steps: int
+    may_place: bool
 
 
 class Scheduler:
@@ -72,22 +81,15 @@ class Scheduler:
         self._is_leading = known.is_leading
         self._cooldown = CooldownTimers(settings.cooldown_seconds)
         self.cluster = settings.new_cluster(self._cooldown, rules)
+        self.cluster.jobs.kept_queues.remembered.update(known.kept_queues)
         there = tuple(objects)
-        for value in there:
+        for value in (*there, *known.leaders.objects):
             self.cluster.apply(value)
-        for promise in () if state is None else self.cluster.placements.promised():
-            # Its BindRequest may be on its way out.
-            self.cluster.forget(promise.assignment.pod.metadata.uid)
-        for assignment in known.assignments:
-            self.cluster.assume(assignment)
-        for promise in known.promises:
-            self.cluster.placements.promise(promise)
-        for key, allocation in known.allocations:
-            self.cluster.claims.assume(key, allocation)
-        for claim in known.node_claims:
-            self.cluster.inventory.assume(claim)
+        if state is not None:
+            self._count_decided(state)
         self._cooldown.restart(known.cooldown)
-        self._forced = ForcedDeletions(self.cluster, settings.cooldown_seconds, known.forced_deletions)
+        self._holds = HoldEnds(self.cluster, None if state is None else state.holds, is_writing=known.writes_holds)
+        self._forced = CooldownHolds(self.cluster, settings.cooldown_seconds, known.forced_deletions)
         self.cluster.ledger.restore_charges(known.charges)
         self.cluster.charges.restore(known.last_charges)
         self._vanished = VanishedSlices(self.cluster, settings.republish_seconds, known.vanished_pools)
@@ -98,9 +100,13 @@ class Scheduler:
         self._provisioner = self._made_provisioner(known.provision)
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
+        self._advanced_to: float | None = None
         self._late: list[tuple[Event, float]] = []
-        self._promises = PromisedJobs(self.cluster, self._pods, reporter, known.moves)
-        self._preemption = Preemption(self.cluster, settings.eviction, self._promises, known.paused_searches)
+        promises = PromisedJobs(self.cluster, self._pods, reporter, known.moves, known.heirs)
+        self._evictions = DecidedEvictions(self.cluster, settings.eviction, known.evictions)
+        self._preemption = Preemption(
+            self.cluster, settings.eviction, promises, known.paused_searches, self._evictions, self._holds.end_outdated
+        )
         self._turns = JobTurns(
             self.cluster,
             self._pods,
@@ -113,15 +119,36 @@ class Scheduler:
         grace = settings.staleness_seconds if settings.eviction.mode is EvictionMode.ON else None
         awaits_node = None if self._provisioner is None else self._provisioner.awaits_node
         self._stale = StaleGangs(self.cluster, grace, known.stale, awaits_node)
-        self._has_looked = False
         self._openings = self.cluster.topology.openings
+        self._leaders = Leaders(
+            self.cluster, self._pods, self.observe, known.leaders, reporter=reporter, is_leading=known.is_leading
+        )
+        self._parts = LoopParts(
+            self._pods,
+            self._stale,
+            self._victims,
+            self._shares,
+            self._forced,
+            HeldReplacements(
+                self.cluster, settings.replacement_seconds, known.replacements, is_leading=known.is_leading
+            ),
+            None if self._provisioner is None else NewNodes(self._provisioner, self._pods, reporter),
+            self._vanished,
+            promises,
+            self._preemption,
+            self._evictions,
+            self._disruptor,
+            self._leaders,
+            self._holds,
+        )
 
     def observe(self, event: Event, now: float) -> None:
         """Take in what has happened; while a plan is being made, which is for one state of the cluster, it waits."""
         if self._plan is not None:
             self._late.append((event, now))
             return
-        self._advance(now)
+        if now != self._advanced_to:
+            self._advance(now)
         if changes_cluster(event):
             # What the nodes have said holds no longer.
             self._turns.refused.clear()
@@ -136,19 +163,24 @@ class Scheduler:
         What is decided counts in the cluster at once, so that the next decision sees it.
         """
         self._advance(now)
-        self._has_looked = False
         if not self._is_leading and self._plan is None:
             return NO_DECISIONS
-        if self._plan is None and (stale := self._stale.decide()):
-            return Decisions(stale=stale)
-        self._preemption.begin()
-        decisions = self._decide_pods(now, steps)
+        if not self.is_busy:
+            for part in self._parts.beginning:
+                part.begin()
+            for part in self._parts.updating:
+                part.update(now)
+            self._retry(self.cluster.holds.take_freed(), now)
+        decisions, call = NO_DECISIONS, _Call(now, steps, may_place=self._room > 0)
+        order = (self._evict_stale, self._withdraw_doubles, self._plan_nodes, self._allocate, self._remove_nodes)
+        for step in order[order.index(self._plan_nodes) :] if self.is_busy else order:
+            decisions = step(call)
+            if self.is_busy or not decisions.is_empty:
+                break
+        for part in self._parts.settling:
+            decisions = part.settled(decisions, now)
         self._let_in(now)
-        if self.is_busy or decisions != NO_DECISIONS or self._disruptor is None:
-            # Nodes are looked at when there is nothing else to do.
-            return decisions
-        self._has_looked = True
-        return Decisions(disruption=self._decide_nodes(self._disruptor, now))
+        return decisions
 
     def next_time(self) -> float | None:
         """Return when there is something to decide if nothing happens, None for never; a time in the past is now."""
@@ -156,20 +188,7 @@ class Scheduler:
             return AT_ONCE
         if not self._is_leading or self._room <= 0:
             return None
-        if self._provisioner is not None and self._provisioner.has_doubtful:
-            return AT_ONCE
-        parts = (
-            self._promises.moves,
-            self._pods.queue,
-            self._shares,
-            self._victims,
-            self._provisioner,
-            self._disruptor,
-            self._forced,
-            self._vanished,
-            self._stale,
-        )
-        times = (part.next_time() for part in parts if part is not None)
+        times = (part.next_time() for part in self._parts.timed)
         return min((when for when in times if when is not None), default=None)
 
     @property
@@ -183,7 +202,7 @@ class Scheduler:
         queue = self._pods.queue.depth
         return Backlog(
             ready=queue.ready,
-            waiting=queue.waiting,
+            waiting=max(queue.waiting - self._leaders.stand_ins, 0),
             held=queue.held,
             planned=self._provisioner.depth if self._provisioner is not None else 0,
             in_flight=len(self._pods.in_flight),
@@ -193,25 +212,17 @@ class Scheduler:
     @property
     def state(self) -> SchedulerState:
         """What another scheduler needs to go on, besides the objects; not while this one `is_busy`."""
+        of_parts: dict[str, Any] = {name: value for part in self._parts.all for name, value in part.saved().items()}
         return SchedulerState(
             is_leading=self._is_leading,
-            pending=self._pods.state,
-            provision=self._provisioner.state if self._provisioner is not None else None,
-            disrupt=self._disruptor.state if self._disruptor is not None else None,
-            stale=self._stale.state,
             cooldown=self._cooldown.state,
-            shares=self._shares.state,
-            victim_changes=self._victims.state,
             charges=self.cluster.ledger.charges,
+            kept_queues=dict(self.cluster.jobs.kept_queues.remembered),
             last_charges=self.cluster.charges.state,
-            forced_deletions=self._forced.state,
-            vanished_pools=self._vanished.state,
             assignments=self.cluster.placements.assumed(),
-            promises=self.cluster.placements.promised(),
-            moves=self._promises.moves.state,
-            paused_searches=self._preemption.pauses.state,
             allocations=self.cluster.claims.assumed(),
             node_claims=self.cluster.inventory.assumed(),
+            **of_parts,
         )
 
     @property
@@ -231,89 +242,111 @@ class Scheduler:
             return None
         return Disruptor(self.cluster, interval, deadlines=self._deadlines, reporter=self._reporter, state=state)
 
+    def _count_decided(self, state: SchedulerState) -> None:
+        cluster = self.cluster
+        for promise in cluster.placements.promised():
+            # Its BindRequest may be on its way out.
+            cluster.forget(promise.assignment.pod.metadata.uid)
+        StatementDecisions(
+            assignments=state.assignments,
+            promises=state.promises,
+            allocations=state.allocations,
+            node_claims=state.node_claims,
+        ).count_in(cluster.placements, cluster.claims, cluster.inventory)
+
+    def _evict_stale(self, call: _Call) -> Decisions:
+        """Evict the gangs that have been below their minimum for too long, and the rest of half-evicted ones."""
+        stale = self._evictions.permitted(self._stale.decide(), call.now)
+        return Decisions(stale=stale) if stale else NO_DECISIONS
+
+    def _withdraw_doubles(self, call: _Call) -> Decisions:
+        """Delete the NodeClaims that were made for pods which wait for older ones."""
+        if not call.may_place or self._provisioner is None or not self._provisioner.has_doubtful:
+            return NO_DECISIONS
+        self._wake_preemptors(call.now)
+        call.may_place = False
+        return Decisions(withdrawn=self._provisioner.take_doubles())
+
+    def _plan_nodes(self, call: _Call) -> Decisions:
+        """Plan new nodes for the pods that were gathered, if it is time, or go on with the plan."""
+        provisioner, now = self._provisioner, call.now
+        if self._plan is None and provisioner is not None and call.may_place:
+            self._wake_preemptors(now)
+            self._pods.queue.wake(provisioner.backoff_ended(now), now)
+            self._retry(provisioner.hold_gang_nodes(now), now)
+            if provisioner.is_due(now):
+                self._plan = self._turns.planned(provisioner, self._vanished, now)
+        if self._plan is None:
+            return NO_DECISIONS
+        call.may_place = False
+        return self._go_on(self._plan, call.steps)
+
+    def _allocate(self, call: _Call) -> Decisions:
+        """Give ready jobs their turns: a free place, else the promised one, else the place of victims."""
+        if not call.may_place:
+            return NO_DECISIONS
+        self._wake_preemptors(call.now)
+        return self._turns.allocate_ready(call.now, min(self.settings.cycle_pods, self._room), call.steps)
+
+    def _remove_nodes(self, call: _Call) -> Decisions:
+        """Let nodes go. This is the last step, and it begins nothing new while pods wait for a decision."""
+        if self._disruptor is None:
+            return NO_DECISIONS
+        self._let_in(call.now)
+        is_planning = self._provisioner is not None and bool(self._provisioner.depth)
+        is_quiet = not self._pods.queue.depth.ready and not is_planning
+        return Decisions(disruption=self._disruptor.steps(call.now, self._vanished.awaited, is_quiet=is_quiet))
+
     def _advance(self, now: float) -> None:
         self._cooldown.advance(now)
-        self._stale.now = now
-        if self._plan is None and (self._forced.next_time() or self._vanished.next_time()):
-            self._retry(self._forced.advance(now) | self._vanished.advance(now), now)
+        self._advanced_to = now if self._plan is None else None
+        for part in self._parts.advancing if self._plan is None else ():
+            if change := part.advance(now):
+                self._retry(change, now)
 
-    def _retry(self, change: ClusterEvent, now: float) -> None:
+    def _retry(self, change: ClusterEvent | None, now: float) -> None:
         if change:
             self._turns.refused.clear()
             self._pods.queue.wake(change, now)
 
     def _take_in(self, event: Event, now: float) -> None:
-        match event:
-            case ObjectChanged(value):
-                self._changed(value, now)
-            case ObjectRemoved(value):
-                self._removed(value, now)
-            case BindRequestWrite(pod, uid, WriteResult.DONE | WriteResult.UNSETTLED):
-                self._pods.written(uid)
-            case BindRequestWrite(pod, uid):
-                self._pods.not_written(pod, uid, now)
-            case NodeClaimWrite():
-                self._node_claim_written(event, now)
-            case LeadershipChanged():
-                self._lead(event)
-            case DisruptionWrites(created) if self._disruptor is not None:
-                self._disruptor.written(created)
-            case DecideDuration(seconds) if self._has_looked and self._disruptor is not None:
-                self._disruptor.took(seconds)
-            case _:
-                pass
+        if isinstance(event, ObjectChanged | ObjectRemoved):
+            self._changed(event.value, now, is_removed=isinstance(event, ObjectRemoved))
+            return
+        if isinstance(event, LeadershipChanged):
+            self._is_leading = event.is_leading
+        for part in self._parts.observing:
+            part.observe_event(event, now)
 
-    def _lead(self, event: LeadershipChanged) -> None:
-        self._is_leading = event.is_leading
-        self._stale.take_over()
-        if event.is_leading:
-            if self._provisioner is not None:
-                self._provisioner.begin()
-            self._promises.moves.rebuild()
+    def _changed(self, value: KubernetesObject, now: float, *, is_removed: bool) -> None:
+        cluster = self.cluster
+        claim = cluster.claims.get(value.key) if isinstance(value, ResourceClaim) else None
+        change = ObservedChange(value, cluster.pod(value.key) if isinstance(value, Pod) else claim, is_removed, now)
+        for part in self._parts.before_change:
+            if freed := part.before_change(change):
+                self._retry(freed, now)
+        wake = cluster.remove(type(value), key_of(value)) if is_removed else cluster.apply(value)
+        for part in self._parts.after_change:
+            if freed := part.after_change(change, wake):
+                self._retry(freed, now)
+        self._pods.queue.wake(wake, now, None if is_removed else claim, value)
 
-    def _changed(self, value: KubernetesObject, now: float) -> None:
-        before = self._pods.replaced(value)
-        known = self.cluster.claims.get(value.key) if isinstance(value, ResourceClaim) else None
-        if before or known:
-            self._retry(self._forced.replacing(before or known, value, now), now)
-        wake = self.cluster.apply(value)
-        if self._provisioner is not None and isinstance(value, Pod) and begins_to_terminate(before, value):
-            self._provisioner.terminates(value)
-        if isinstance(value, Pod):
-            self._stale.touch((value,))
-        self._pods.changed(value, now)
-        self._victims.changed(before or known, value)
-        self._wake(value, wake, now, known)
-
-    def _removed(self, value: KubernetesObject, now: float) -> None:
-        if isinstance(value, Pod):
-            self._pods.forget(value.metadata.uid)
-            self._stale.touch((value,))
-        self._retry(self._forced.replacing(value, None, now), now)
-        self._vanished.removing(value, now)
-        wake = self.cluster.remove(type(value), key_of(value))
-        self._pods.removed(value, now)
-        self._wake(value, wake, now)
-
-    def _wake(
-        self, value: KubernetesObject, change: ClusterEvent, now: float, known: ResourceClaim | None = None
-    ) -> None:
-        if self._provisioner is not None:
-            for name in self._provisioner.changed(value, change, now):
-                self._pods.queue.wake_nominated(name, now)
-        self._retry(self._vanished.changed(value), now)
-        self._pods.queue.wake(change, now, known, value)
-        self._promises.observe(value, now)
+    def _wake_preemptors(self, now: float) -> None:
+        """Wake the jobs that may have new rights to evict."""
+        self._retry(self._shares.look() | self._victims.take(now), now)
 
     def _let_in(self, now: float) -> None:
-        """Let pods try again for which a decision about others has opened a group of nodes, or ended a promise."""
-        if self._plan is None and (self._promises.moves.expire(now) or self._promises.has_released):
-            self._promises.has_released = False
-            self._retry(RELEASED | ClusterEvent.DOMAINS, now)
-        if self.cluster.gang_nodes.holds and self._provisioner is not None and self._plan is None:
-            self._retry(self._provisioner.hold_gang_nodes(now), now)
+        """Let pods try again for which a decision about others has opened a group of nodes, or ended a hold."""
+        if self._plan is not None:
+            return
+        holds = self.cluster.holds
+        if holds:
+            self._holds.end_outdated(now)
+            if self._provisioner is not None and self.cluster.gang_nodes.holds:
+                self._retry(self._provisioner.hold_gang_nodes(now), now)
+        self._retry(holds.take_freed(), now)
         openings = self.cluster.topology.openings
-        if openings != self._openings and self._plan is None:
+        if openings != self._openings:
             self._openings = openings
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
 
@@ -321,41 +354,6 @@ class Scheduler:
         self._preemption.pauses.forget(uid)
         if self._provisioner is not None:
             self._provisioner.forget(uid)
-
-    def _node_claim_written(self, event: NodeClaimWrite, now: float) -> None:
-        if self._provisioner is None:
-            return
-        if event.result is WriteResult.DONE:
-            self._reporter.nominated(self._provisioner.written(event.name))
-            return
-        pods, wake = self._provisioner.not_written(event.name)
-        for pod in pods:
-            self._pods.pause(pod.key, pod.metadata.uid, now)
-        self._pods.queue.wake(wake, now)
-
-    def _decide_pods(self, now: float, steps: int) -> Decisions:
-        if self._plan is None:
-            if self._room <= 0:
-                return NO_DECISIONS
-            self._retry(self._shares.look() | self._victims.take(now), now)
-            provisioner = self._provisioner
-            if provisioner is not None and provisioner.has_doubtful:
-                return Decisions(withdrawn=provisioner.take_doubles())
-            if provisioner is not None:
-                self._pods.queue.wake(provisioner.backoff_ended(now), now)
-                self._retry(provisioner.hold_gang_nodes(now), now)
-                if provisioner.is_due(now):
-                    self._plan = self._turns.planned(provisioner, self._vanished, now)
-        if self._plan is None:
-            return self._turns.allocate_ready(now, min(self.settings.cycle_pods, self._room), steps)
-        return self._go_on(self._plan, steps)
-
-    def _decide_nodes(self, disruptor: Disruptor, now: float) -> tuple[Step, ...]:
-        """Return what is to be written so that nodes go; nothing new while pods wait for a decision."""
-        is_planning = self._provisioner is not None and bool(self._provisioner.depth)
-        return disruptor.steps(
-            now, self._vanished.awaited, is_quiet=not self._pods.queue.depth.ready and not is_planning
-        )
 
     def _go_on(self, plan: Generator[int, None, Decisions], steps: int) -> Decisions:
         """Go on with a plan; once it is made, take in what has happened meanwhile."""

@@ -8,9 +8,12 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.entries import LastCharge
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
+from dra_scheduling.cycle.decided_evictions import DecidedState
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.held_moves import HeldMove
+from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS, ReplacementsState
+from dra_scheduling.cycle.leaders import LeadersState
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision_state import ProvisionState
@@ -26,6 +29,7 @@ from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.holds import Hold
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
@@ -48,6 +52,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
     features: Features = DEFAULT_FEATURES
     node_class_groups: frozenset[str] | None = None
+    delegates: bool = False
     cooldown_seconds: float = 0.0
     republish_seconds: float = 0.0
     cycle_pods: int = CYCLE_PODS
@@ -56,6 +61,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     gpu: DeviceResource = DEFAULT_GPU
     grouping: Grouping = Grouping.SNAPSHOT
     staleness_seconds: float = DEFAULT_GRACE
+    replacement_seconds: float = DEFAULT_SECONDS
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
     eviction: EvictionSettings = DEFAULT_EVICTION
@@ -72,6 +78,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
             topology_args=self.topology_args,
             grouping=self.grouping,
             gpu=self.gpu,
+            delegates=self.delegates,
         )
 
 
@@ -82,15 +89,23 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     pending: PendingState = PendingState()
     provision: ProvisionState | None = None
     disrupt: DisruptState | None = None
+    leaders: LeadersState = LeadersState()
     stale: StaleState = StaleState()
+    evictions: DecidedState = DecidedState()
     cooldown: tuple[tuple[DeviceID, float], ...] = ()
     charges: tuple[tuple[DeviceID, Charge], ...] = ()
+    kept_queues: dict[str, str] = field(default_factory=dict)
     last_charges: tuple[LastCharge, ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()
+    heirs: tuple[str, ...] = ()
+    holds: tuple[Hold, ...] = ()
+    writes_holds: bool = False
+    replacements: ReplacementsState = ReplacementsState()
     moves: tuple[HeldMove, ...] = ()
+    """The moves among `holds`, in short. They are restored only where `holds` lacks them, as in older recordings."""
     paused_searches: dict[str, PausedSearch] = field(default_factory=dict)
     allocations: tuple[tuple[ObjectKey, AllocationResult], ...] = ()
     shares: Shares = field(default_factory=dict)

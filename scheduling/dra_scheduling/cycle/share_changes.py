@@ -4,11 +4,12 @@ from collections.abc import Mapping
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.part import LoopPart
 
 Shares = Mapping[str, Mapping[str, int]]
 
 
-class ShareChanges:
+class ShareChanges(LoopPart):
     """Compares the shares with those of the previous decision, which are its `state`."""
 
     def __init__(self, cluster: Cluster, state: Shares) -> None:
@@ -19,6 +20,10 @@ class ShareChanges:
     def next_time(self) -> float | None:
         """Return 0 if the shares may have changed since the last look, otherwise None."""
         return 0.0 if self._cluster.queues and self._revisions != self._cluster.shares.revisions else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the shares of the last look."""
+        return {"shares": self.state}
 
     def look(self) -> ClusterEvent:
         """Return `SHARES` if they have changed since the last look."""

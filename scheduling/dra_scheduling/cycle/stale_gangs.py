@@ -1,16 +1,20 @@
-"""Times gangs that run below their minimum, and decides to evict them when their grace period is over."""
+"""Times gangs that have lost a member, and decides to evict them when their grace period is over."""
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import has_completed
-from dra_scheduling.jobs.staleness import BELOW_MINIMUM, STALE, grace_of, stale_message, stale_parts
+from dra_scheduling.jobs.reached_minimums import ReachedMinimums, reached_minimums
+from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_message
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.conditions import condition_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.waiting_gangs import pending_members
 
@@ -19,7 +23,7 @@ LOOK_SECONDS = 1.0
 RETRY_SECONDS = 10.0
 """Pods that are still there, for example because of a PodDisruptionBudget, are evicted again after this time."""
 LAUNCH_SECONDS = 1200.0
-"""So long after its grace period a gang waits for new nodes. Launches that keep failing must not hold its devices."""
+"""So long a gang waits for new nodes, or for its owner to release a replacement. A Job backs off for 600 s at most."""
 AwaitsNode = Callable[[Pod, float], bool]
 
 
@@ -30,9 +34,13 @@ class StaleState(Value, frozen=True):
     changed: tuple[tuple[JobKey, float], ...] = ()
     since: tuple[tuple[JobKey, dict[str, float]], ...] = ()
     completing: tuple[JobKey, ...] = ()
+    """Only read, from older recordings: `reached` has this now."""
+    reached: tuple[tuple[JobKey, ReachedMinimums], ...] = ()
+    held_back: tuple[tuple[JobKey, dict[str, float]], ...] = ()
+    is_leading: bool = False
 
 
-class StaleGangs:
+class StaleGangs(LoopPart):
     """`grace` is for gangs that have none of their own; with None nothing is evicted. The loop keeps `now` current."""
 
     def __init__(
@@ -45,42 +53,82 @@ class StaleGangs:
         self._due = dict(state.due)
         self._changed = dict(state.changed)
         self._since = dict(state.since)
-        """By gang and part, since when it is below its minimum."""
-        self._completing = set(state.completing)
-        """Gangs with a member that has completed. Its pod may have been deleted since."""
+        """By gang and part, since when its grace period runs."""
+        self._held_back = dict(state.held_back)
+        """By gang and part, since when its owner holds back a replacement."""
+        self._reached = cluster.reached_minimums
+        self._reached |= dict.fromkeys(state.completing, ReachedMinimums({"": 0}, ("",))) | dict(state.reached)
+        self._is_leading = state.is_leading
         self._next = min(self._due.values(), default=math.inf)
         cluster.jobs.watchers.append(self.touch)
 
     @property
     def state(self) -> StaleState:
         """What another loop needs to go on."""
-        completing = tuple(sorted(self._completing))
         return StaleState(
-            tuple(self._due.items()), tuple(self._changed.items()), tuple(self._since.items()), completing
+            due=tuple(self._due.items()),
+            changed=tuple(self._changed.items()),
+            since=tuple(self._since.items()),
+            reached=tuple(self._reached.items()),
+            held_back=tuple(self._held_back.items()),
+            is_leading=self._is_leading,
         )
 
     def next_time(self) -> float | None:
         """Return when a gang is to be looked at next."""
         return self._next if self._due else None
 
+    def saved(self) -> Mapping[str, object]:
+        """Return the clocks."""
+        return {"stale": self.state}
+
+    def advance(self, now: float) -> None:
+        """Take note of the time."""
+        self.now = now
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Note a pod that is about to be removed, while its job is still known."""
+        if change.is_removed and isinstance(change.value, Pod):
+            self.touch((change.value,))
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Note a pod that is new or different."""
+        if not change.is_removed and isinstance(change.value, Pod):
+            self.touch((change.value,))
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Take over when the leadership changes."""
+        if isinstance(event, LeadershipChanged):
+            self.take_over(is_leading=event.is_leading)
+
     def touch(self, pods: Sequence[Pod]) -> None:
         """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
+        jobs, noted = self._cluster.jobs, set[JobKey]()
         for pod in pods:
-            job = self._cluster.jobs.group_of(pod) if pod.spec.node_name else None
-            if job is not None and self._grace_of(job) < math.inf:
+            job = jobs.group_of(pod) if pod.spec.node_name or self._held_back or self._since else None
+            if job is None or self._grace_of(job) == math.inf:
+                continue
+            if pod.spec.node_name or job.key in self._held_back or job.key in self._since:
                 self._changed[job.key] = self.now
                 self._look_by(job.key, self.now + LOOK_SECONDS)
-                if has_completed(pod):
-                    self._completing.add(job.key)
+            # A start or a completion may be over before the next look.
+            if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
+                noted.add(job.key)
+                self._note_reached(job)
 
-    def take_over(self) -> None:
-        """Continue the grace periods that the last leader has noted in the conditions of PodGroups."""
+    def take_over(self, *, is_leading: bool = True) -> None:
+        """Continue from what the last leader has noted in the conditions of PodGroups."""
+        self._is_leading = is_leading
+        self._reached.clear()
+        self._held_back.clear()
         self._since.clear()
-        for key in self._due:
-            group = self._cluster.jobs.groups.get(key)
-            noted = None if group is None else condition_of(group.status.conditions, STALE)
-            if noted is not None and noted.is_true and noted.reason == BELOW_MINIMUM:
-                self._since[key] = {"": seconds_of(noted.last_transition_time) or self.now}
+        jobs = self._cluster.jobs
+        for job in (one for one in jobs if is_leading and self._grace_of(one) < math.inf):
+            if self._note_reached(job) is not None:
+                self._look_by(job.key, self.now + LOOK_SECONDS)
+                self._changed[job.key] = self.now
+                if since := noted_since(jobs, job):
+                    self._since[job.key] = since
 
     def decide(self) -> tuple[StaleGang, ...]:
         """Return the gangs and subgroups whose time is up."""
@@ -98,40 +146,58 @@ class StaleGangs:
         self._due[key] = min(self._due.get(key, math.inf), when)
         self._next = min(self._next, when)
 
-    def _lacking(self, job: Job, bound: Sequence[Pod]) -> dict[str, list[Pod]]:
-        """Return the stale parts whose clock runs. A replacement may need the name or devices of a terminating pod."""
+    def _is_news(self, job: Job, pod: Pod) -> bool:
+        known = self._reached.get(job.key)
         jobs = self._cluster.jobs
-        parts = stale_parts(jobs, job, bound)
-        running = [pod for pod in jobs.members(job) if pod.spec.node_name and not pod.is_finished] if parts else []
-        leaving = [pod for pod in running if seconds_of(pod.metadata.deletion_timestamp) > self.now]
-        if not leaving:
-            return parts
-        self._look_by(job.key, min(seconds_of(pod.metadata.deletion_timestamp) for pod in leaving))
-        return {part: parts[part] for part in stale_parts(jobs, job, [*bound, *leaving]) if part in parts}
+        if known is None:
+            return not (pod.is_finished or pod.metadata.is_deleting or jobs.is_left_over(pod))
+        return has_completed(pod) and not jobs.is_left_over(pod) and jobs.leaf_of(job, pod) not in known.completed
+
+    def _note_reached(self, job: Job) -> ReachedMinimums | None:
+        reached = reached_minimums(self._cluster.jobs, job, self._reached.get(job.key))
+        exchange(self._reached, job.key, reached)
+        return reached
 
     def _look_at(self, key: JobKey) -> Iterator[StaleGang]:
         del self._due[key]
-        jobs, before, changed = self._cluster.jobs, self._since.pop(key, {}), self._changed.pop(key, self.now)
-        job = jobs.get(key)
-        placed = [] if job is None else jobs.placed(job)
-        if not placed:
-            self._completing.discard(key)
-        if job is None or key in self._completing or (grace := self._grace_of(job)) == math.inf:
+        cluster, changed = self._cluster, self._changed.pop(key, self.now)
+        before, held_back = self._since.pop(key, {}), self._held_back.pop(key, {})
+        job = cluster.jobs.get(key)
+        if job is None or (grace := self._grace_of(job)) == math.inf or (reached := self._note_reached(job)) is None:
+            self._reached.pop(key, None)
             return
-        # Only a Binding stops the clock: a member whose binds fail again and again must not restart it.
-        parts = self._lacking(job, [pod for pod in placed if pod.spec.node_name])
-        if not parts or any(pod.spec.scheduler_name not in self._cluster.scheduler_names for pod in placed):
+        losses = Losses(cluster.jobs, job, reached)
+        placed = cluster.jobs.placed(job) if losses.parts else []
+        if not placed or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in placed):
             return
-        self._since[key] = {part: before.get(part, changed) for part in parts}
-        ends = {part: since + grace for part, since in self._since[key].items()}
+        awaited = self._awaited(
+            key, losses, before, {part: held_back.get(part, changed) for part in losses.held_back()}
+        )
+        since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
+        if not since:
+            return
+        self._since[key] = since
+        ends = {part: start + grace for part, start in since.items()}
         self._look_by(key, min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values()))
         # A part is spared if members that are being bound, or that wait for victims or new nodes, will complete it.
-        promised = [pod for pod in jobs.members(job) if self._cluster.placements.promise_of(pod.metadata.uid)]
-        promised += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})
-        for part in sorted(parts.keys() & stale_parts(jobs, job, [*placed, *promised]).keys()):
+        coming = [pod for pod in placed if not pod.spec.node_name]
+        coming += (pod for pod in cluster.jobs.members(job) if cluster.placements.promise_of(pod.metadata.uid))
+        coming += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})
+        for part in sorted(ends.keys() - losses.completed_by(coming)):
             if ends[part] <= self.now:
-                message = f"{stale_message(jobs, job, part, parts[part])}, and its grace period of {grace:g}s is over"
-                yield StaleGang(key, tuple(parts[part]), message)
+                pods = losses.parts[part]
+                message = f"{stale_message(cluster.jobs, job, part, pods)}, and its grace period of {grace:g}s is over"
+                yield StaleGang(key, tuple(pods), message)
+
+    def _awaited(self, key: JobKey, losses: Losses, stale: Container[str], held_back: dict[str, float]) -> set[str]:
+        """Return the parts whose replacements are on their way, and look again when that ends by itself."""
+        if held_back:
+            self._held_back[key] = held_back
+        ends = {part: since + LAUNCH_SECONDS for part, since in held_back.items() if self.now < since + LAUNCH_SECONDS}
+        gone = (seconds_of(pod.metadata.deletion_timestamp) for pod in losses.terminating(self.now))
+        for end in (*ends.values(), *gone):
+            self._look_by(key, end)
+        return ends.keys() | losses.being_replaced(self.now, stale)
 
     def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:
         """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""

@@ -4,15 +4,18 @@ kubelet deletes all slices of its node when it starts, and running drivers take 
 No device is given out meanwhile, but plans count on these devices and disruption waits for them.
 """
 
+from collections.abc import Mapping
+
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.provisioning.expected_devices import VanishedPool
 
 
-class VanishedSlices:
+class VanishedSlices(LoopPart):
     """Pools of single nodes that were complete and then lost a slice. Times are seconds since 1970."""
 
     __slots__ = ("_cluster", "_pools", "_seconds")
@@ -32,6 +35,19 @@ class VanishedSlices:
     def awaited(self) -> tuple[VanishedPool, ...]:
         """The pools whose nodes are Ready. The others are kept, since a starting kubelet may be NotReady at first."""
         return tuple(one for one in self._pools.values() if self._is_ready(one.node))
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the pools."""
+        return {"vanished_pools": self.state}
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Remember a pool that is about to lose a slice."""
+        if change.is_removed:
+            self.removing(change.value, change.now)
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:  # noqa: ARG002  part of the protocol
+        """Forget a pool that is back, or whose node is gone."""
+        return self.changed(change.value)
 
     def removing(self, value: object, now: float) -> None:
         """Observe the removal of an object before the cluster does."""

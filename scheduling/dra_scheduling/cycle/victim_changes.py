@@ -1,11 +1,13 @@
 """Notices changes that free nothing, but may let a waiting job evict pods that it could not evict before."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.queue import RETRY_INTERVAL, SchedulingQueue
+from dra_scheduling.disruption.pod_budgets import is_ready
 from dra_scheduling.jobs.owner_terms import OwnerTerms
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
@@ -25,7 +27,7 @@ class VictimChangeState(Value, frozen=True):
     due: float = 0.0
 
 
-class VictimChanges:
+class VictimChanges(LoopPart):
     """Gathers such changes, since they come by the thousand and each wake-up visits all waiting preemptors."""
 
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, state: VictimChangeState) -> None:
@@ -35,6 +37,15 @@ class VictimChanges:
     def next_time(self) -> float | None:
         """Return when there are pods to wake."""
         return self.state.due if self.state.wake else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return whom to wake."""
+        return {"victim_changes": self.state}
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Take note of an object that is new or different."""
+        if not change.is_removed:
+            self.changed(change.before, change.value)
 
     def take(self, now: float) -> ClusterEvent:
         """Return whom to wake now."""
@@ -62,6 +73,8 @@ class VictimChanges:
         if _read_for_rank(before) != _read_for_rank(pod):
             return NEW_RANK
         is_same = _read_for_protection(before) == _read_for_protection(pod)
+        if is_same and self._cluster.budgets:
+            is_same = (before.status.phase, is_ready(before)) == (pod.status.phase, is_ready(pod))
         return ClusterEvent.NOTHING if is_same else ClusterEvent.VICTIMS
 
     def _jobs_changed(self, pods: Sequence[Pod]) -> None:

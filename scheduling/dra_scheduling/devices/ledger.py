@@ -11,6 +11,7 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
+from dra_deprecated.old_methods import OldLedger
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult, ResourceClaim
@@ -121,7 +122,7 @@ class NoCooldown:
         return False
 
 
-class Ledger:
+class Ledger(OldLedger):
     """Devices and shares held by claims, unfinished BindRequests and plans.
 
     `taken_count` is the number of taken devices. The `cooldown` is told of devices that become free for good, so not of

@@ -8,6 +8,7 @@ from typing import Protocol, TypeVar
 
 import msgspec
 
+from dra_deprecated.old_methods import OldNodePool
 from dra_scheduling.basics.features import LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import members
@@ -74,7 +75,7 @@ def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) ->
     return AvailabilitySignature(spendings, companies)
 
 
-class PoolOnNode:
+class PoolOnNode(OldNodePool):
     """The devices of one pool that a node reaches, in the order of slice names and then of the slices' own lists.
 
     Nodes that reach the same devices share one object. Bits of devices out of reach are never set in any answer.
@@ -179,7 +180,7 @@ class PoolOnNode:
             exhausted=exhausted,
         )
 
-    def roomy(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
+    def roomy_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the shareable devices that have room for what the wish takes of them."""
         if not self.shareable:
             return 0
@@ -190,11 +191,11 @@ class PoolOnNode:
                 mask |= 1 << number
         return mask
 
-    def available(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
+    def available_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the devices that the wish could be given now."""
         usable = self.verdict(wish).usable & free_devices.free
         if self.shareable:
-            usable &= ~self.shareable | self.roomy(wish, free_devices)
+            usable &= ~self.shareable | self.roomy_for(wish, free_devices)
         return usable
 
     def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:

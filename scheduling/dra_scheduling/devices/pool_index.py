@@ -6,6 +6,7 @@ all there is judged for the whole cluster too, before anything is filtered by no
 
 from collections.abc import Mapping
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, DEVICE_TAINT_RULES, DEVICE_TAINTS, Features
 from dra_scheduling.basics.requirements import matches
 from dra_scheduling.devices.generations import INCOMPLETE, INVALID, Pool, number_of
@@ -52,6 +53,7 @@ class PoolIndex:
         self._ignored: dict[str, tuple[NodeSelector, ...]] = {}
         self._on_node: dict[str, tuple[PoolOnNode, ...]] = {}
 
+    @old_arguments(piece="indexed_slice")
     def apply(self, indexed_slice: ResourceSlice) -> Reach:
         """Add a slice, or replace the one of its name; return the nodes that this may concern."""
         known = self._slices.get(indexed_slice.metadata.name)
@@ -175,6 +177,10 @@ class PoolIndex:
     def problems(self) -> tuple[tuple[PoolKey, PoolProblem], ...]:
         """Return the pools whose devices must not be handed out, in order, with the reasons."""
         return tuple((key, pool.problem) for key, pool in sorted(self._pools.items()) if pool.problem is not None)
+
+    def device_count(self) -> int:
+        """Return how many devices the present generations of all pools publish."""
+        return sum(len(pool.current.homes) for pool in self._pools.values())
 
     def device(self, device: DeviceID) -> Device | None:
         """Return the device as its pool's present generation publishes it, or None where it does not."""

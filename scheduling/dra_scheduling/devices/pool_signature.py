@@ -46,7 +46,7 @@ class SeenPool(Protocol):
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
         """Return what the wish means of the devices, whoever has them."""
 
-    def available(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
+    def available_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the devices that the wish could be given now."""
 
     def portions(self, wish: DeviceCriteria) -> Mapping[int, Amounts]:
@@ -101,7 +101,7 @@ def _interned_content(content: Hashable) -> PoolContent:  # noqa: ARG001 - the c
 
 def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolContent:
     """Return the content of the pool with every device at its place."""
-    answers = tuple((pool.verdict(wish), pool.available(wish, free_devices)) for wish in asking.wishes)
+    answers = tuple((pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes)
     groups = tuple((source, tuple(pool.groups(source).items())) for source in asking.attributes)
     return _interned_content(
         (pool.key.driver, pool.width, pool.has_conditions, answers, groups, *_extras(pool, asking, free_devices))
@@ -110,7 +110,7 @@ def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDe
 
 def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
     """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
-    masks = [(pool.verdict(wish), pool.available(wish, free_devices)) for wish in asking.wishes]
+    masks = [(pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes]
     kept = _kept(pool, asking, masks)
     answers: list[Hashable] = []
     for verdict, available in masks:

@@ -1,5 +1,6 @@
 """Node disruption: finds candidates, simulates their removal, and executes decisions one write at a time."""
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, still_replaced, survey
 from dra_scheduling.disruption.decision_annotations import DecisionRecord, record_of
 from dra_scheduling.disruption.disruption_conditions import Prospect, beside, last_words
@@ -56,3 +57,6 @@ __all__ = [
     "still_replaced",
     "survey",
 ]
+
+
+keep_old_names(__name__)

@@ -4,6 +4,8 @@ from collections.abc import Iterator, Mapping
 
 import msgspec
 
+from dra_deprecated.old_members import old_arguments
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, record_of
@@ -55,7 +57,7 @@ class Candidate(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def instance_type(self) -> str:
         """Its type."""
-        return self.node.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
+        return (self.node.metadata.labels | self.claim.metadata.labels).get(INSTANCE_TYPE_LABEL, "")
 
     def is_quiet(self, now: float) -> bool:
         """Whether nothing has changed on it for as long as its pool demands before it is consolidated."""
@@ -87,6 +89,7 @@ class NodeActivity(msgspec.Struct, frozen=True, kw_only=True):
     since: float = 0.0
 
 
+@old_arguments(outlook="view", unrest="activity")
 def survey(view: DisruptionView, now: float, activity: NodeActivity) -> Iterator[Candidate | Ineligible]:
     """Yield the initialized nodes of our NodeClaims whose pool may make others, each with what speaks against it.
 
@@ -156,7 +159,8 @@ def _candidate(view: DisruptionView, claim: NodeClaim, pool: NodePool, now: floa
         node=node,
         pool=pool,
         moved=moved,
-        price=view.prices.of(node.metadata.labels),
+        # Priced as what was launched: where the cloud calls it otherwise, a replacement would turn out the same.
+        price=view.prices.of(node.metadata.labels | claim.metadata.labels),
         cost=sum(map(_cost_of, moved)) * _lifetime_left(claim, now),
         protection=cannot_be_moved(view, node.name, now),
         quiet_since=max([*times, *map(seconds_of, known), activity.changed.get(node.name, 0.0)]),
@@ -178,7 +182,8 @@ def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -
         return "it replaces a node that is not gone yet"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
-    return view.held_by_others(node.name)
+    places = (f"a place is held {one.reason}" for one in view.cluster.holds.on(node.name) if one.pod is not None)
+    return next(places, "") or view.held_by_others(node.name)
 
 
 def _waits_for(cluster: Cluster, pod: Pod, claim: NodeClaim, now: float) -> bool:
@@ -206,3 +211,6 @@ def _lifetime_left(claim: NodeClaim, now: float) -> float:
         return 1.0
     age = now - seconds_of(claim.metadata.creation_timestamp)
     return min(max((whole - age) / whole, 0.0), 1.0)
+
+
+keep_old_names(__name__)

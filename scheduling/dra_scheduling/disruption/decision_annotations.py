@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
+from dra_scheduling.model.formats import json_problem, versioned
 from dra_scheduling.model.nodeclaims import NodeClaim
 
 RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
@@ -24,13 +25,14 @@ class DecisionRecord(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     @property
     def text(self) -> str:
         """The value of the annotation."""
-        return msgspec.json.encode(self).decode()
+        return versioned(msgspec.json.encode(self).decode())
 
 
 def record_of(claim: NodeClaim, annotation: str = DISRUPTION) -> DecisionRecord | None:
     """Return what is written on the NodeClaim, None where there is nothing that can be read."""
+    text = claim.metadata.annotations.get(annotation, "")
     try:
-        return msgspec.json.decode(claim.metadata.annotations.get(annotation, ""), type=DecisionRecord)
+        return None if not text or json_problem(text) else msgspec.json.decode(text, type=DecisionRecord)
     except msgspec.DecodeError:
         return None
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_methods import OldOutlook
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import holder_of
@@ -22,7 +23,7 @@ from dra_scheduling.state.claim_book import claim_source
 from dra_scheduling.template_devices import Replanning
 
 
-class DisruptionView:
+class DisruptionView(OldOutlook):
     """Who is on each node, who uses each claim, and what is about to change anyway."""
 
     __slots__ = (

@@ -1,4 +1,4 @@
-"""Whether nodes still are what their NodePools ask for now."""
+"""Whether nodes still are what their NodePools ask for now, and what their providers would make."""
 
 from collections.abc import Callable
 
@@ -8,6 +8,7 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.nodeclaims.conditions_and_steps import MACHINE_DRIFTED
 from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, pool_hash
 
 POOL_DRIFTED = "NodePoolDrifted"
@@ -27,6 +28,7 @@ class Drift:
 
     Pools change in two ways: some fields make every NodeClaim another one (by hash), requirements only those whose
     labels they exclude. A hash of another version says nothing. `is_type` tells whether any InstanceType is called so.
+    What only the provider can see, it says in the condition `MachineDrifted`.
     """
 
     __slots__ = ("_hashes", "_is_type")
@@ -52,6 +54,9 @@ class Drift:
         kind = labels.get(INSTANCE_TYPE_LABEL)
         if kind is not None and not self._is_type(kind):
             return Difference(TYPE_NOT_FOUND, f"there is no InstanceType {kind} any more")
+        said = claim.condition(MACHINE_DRIFTED)
+        if said is not None and said.is_true:
+            return Difference(said.reason or MACHINE_DRIFTED, said.message or "its provider says that it has drifted")
         return None
 
     def _hash(self, pool: NodePool) -> str:

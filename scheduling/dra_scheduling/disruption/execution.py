@@ -6,7 +6,8 @@ that stands in for it is initialized, and is looked at once more. Only then is i
 
 from collections.abc import Iterator
 
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_deprecated.old_members import old_arguments
+from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
@@ -25,6 +26,7 @@ from dra_scheduling.disruption.next_decision import expired
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, simulation
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
+from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT, INITIALIZED, is_own
@@ -33,7 +35,7 @@ from dra_scheduling.provisioning.in_flight_nodeclaims import has_failed
 EXPIRED = "Expired"
 GIVEN_UP = "DisruptionGivenUp"
 REPLACEMENT_SECONDS = 3_600.0
-"""So long a replacement may take before the decision is given up; its own deadlines are usually shorter."""
+"""So long a replacement may take beyond the `launchTimeout` of its type before the decision is given up."""
 PAUSE_SECONDS = 300.0
 """So long a node is left alone after that."""
 WRITING_SECONDS = 60.0
@@ -61,6 +63,7 @@ def is_under_way(cluster: Cluster) -> bool:
     )
 
 
+@old_arguments(outlook="view")
 def next_steps(view: DisruptionView, options: WhatIfOptions) -> tuple[Step, ...]:
     """Return what is to be written about decisions that were made already, and about what was left of others."""
     now = seconds_of(options.now)
@@ -113,9 +116,17 @@ def _problem(view: DisruptionView, record: DecisionRecord, now: float) -> str:
         claim = claims.get(name)
         if claim is None or is_to_go(claim) or has_failed(claim):
             return f"NodeClaim {name}, which was to replace it, did not come up"
-    if record.replacements and not _are_ready(view, record) and now > seconds_of(record.since) + REPLACEMENT_SECONDS:
+    if record.replacements and not _are_ready(view, record) and now > _deadline(view, record):
         return "what was to replace it took too long to come up"
     return ""
+
+
+def _deadline(view: DisruptionView, record: DecisionRecord) -> float:
+    inventory = view.cluster.inventory
+    kinds = {inventory.claims[name].metadata.labels.get(INSTANCE_TYPE_LABEL) for name in record.replacements}
+    launched = (one for one in inventory.instance_types.values() if one.instance_type in kinds)
+    longest = max((duration_of(one.spec.launch_timeout) or 0.0 for one in launched), default=0.0)
+    return seconds_of(record.since) + longest + REPLACEMENT_SECONDS
 
 
 def _objection(

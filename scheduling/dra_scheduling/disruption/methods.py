@@ -5,6 +5,7 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.disruption.candidates import Candidate, Ineligible
 from dra_scheduling.disruption.disruption_budgets import Tally, allowed
@@ -158,6 +159,7 @@ def shut(search: Search) -> Iterator[Ineligible]:
             yield Ineligible(claim=one.claim, message=message, is_lasting=True)
 
 
+@old_arguments(outlook="view")
 def consolidation(view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions) -> Decision | str:
     """Return how these nodes can go for less money than they cost, or in words why they cannot.
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import duration_of, seconds_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption.candidates import Candidate, Ineligible, NodeActivity, survey
@@ -51,6 +52,7 @@ def has_expired(claim: NodeClaim, now: float) -> bool:
     return bool(seconds) and bool(created) and now >= created + (seconds or 0.0)
 
 
+@old_arguments(outlook="view", unrest="activity")
 def next_decision(
     view: DisruptionView,
     options: WhatIfOptions,

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from math import inf
 
 from dra_scheduling.basics.times import duration_of, seconds_of
+from dra_scheduling.disruption.pod_budgets import PodBudgets
 from dra_scheduling.jobs.job import DisruptionMode
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import ObjectMeta
@@ -11,7 +12,6 @@ from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
-from dra_scheduling.topology.pod_selectors import is_covered
 
 
 def is_protected(metadata: ObjectMeta) -> bool:
@@ -29,14 +29,13 @@ def pod_protection(
     for pod in pods:
         if asks_to_stay(pod, now):
             return f"pod {pod.key} has the annotation {DO_NOT_DISRUPT}"
-    for pod in moved:
-        found = [one for one in budgets.values() if is_covered(pod, one)]
-        if len(found) > 1:
-            names = ", ".join(sorted(one.key.name for one in found))
-            return f"pod {pod.key} has several PodDisruptionBudgets ({names}), and cannot be evicted for that"
-        for one in found:
-            if one.status.disruptions_allowed <= 0:
-                return f"PodDisruptionBudget {one.key} allows no eviction of pod {pod.key}"
+    allowed = PodBudgets(budgets)
+    # Each alone: a drain waits for the budget to recover.
+    for key, (found,) in (item for pod in moved for item in allowed.refusals((pod,)).items()):
+        if len(found) == 1:
+            return f"PodDisruptionBudget {found[0].key} allows no eviction of pod {key}"
+        names = ", ".join(one.key.name for one in found)
+        return f"pod {key} has several PodDisruptionBudgets ({names}), and cannot be evicted for that"
     return ""
 
 

@@ -29,6 +29,6 @@ class HeldForGang(Rule[_Prepared]):
     def filter(self, prepared: _Prepared, host: Host) -> Refusal | None:
         """Return the refusal of a node that is held for another job."""
         (nodes, allowed), name = prepared, host.node.name
-        if name in allowed or name not in nodes.holds:
+        if name in allowed or (hold := nodes.on(name)) is None:
             return None
-        return refused("NodeHeldForGang", f"held for {nodes.holds[name].gang} until its other nodes are ready")
+        return refused("NodeHeldForGang", f"held {hold.reason}")

@@ -135,7 +135,7 @@ def _needs(least: LeastNeed) -> Counter[Supply]:
 def _free_devices(cluster: Cluster, wish: DeviceCriteria, states: Sequence[NodeState], enough: int) -> int:
     devices: set[object] = set()
     for pool in {pool for state in states for pool in cluster.pools.on_node(state.place)}:
-        free = pool.available(wish, pool.free_devices(cluster.ledger))
+        free = pool.available_for(wish, pool.free_devices(cluster.ledger))
         if free & pool.shareable or len(devices) >= enough:
             return UNBOUNDED
         devices.update((pool.key, pool.device(number).name) for number in members(free))

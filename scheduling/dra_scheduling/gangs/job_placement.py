@@ -16,6 +16,7 @@ from dra_scheduling.gangs.gang_proofs import room_shortage
 from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSearch, SearchPass
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.topology.node_sets import NodeMask
@@ -170,13 +171,17 @@ def _refusal(gang: PartialGang) -> Unschedulable:
         wake = MAY_HELP if gang.misses else refusal.wake | ClusterEvent.CLAIMS
         return Unschedulable(pod=first, message=message, reasons=(replace(reason, message=message),), wake=wake)
     subject = f"{job.key} has its minimum, but the surplus" if gang.step.is_surplus else str(job.key)
-    message, folded = f"{subject} does not fit: {_obstacle(gang)}", tuple[FoldedReason, ...]()
+    verdict = f"{subject} does not fit"
+    if later := sum(map(is_stand_in, gang.step.pods)):
+        verdict += f" with the {later} pods that are" if later > 1 else " with the pod that is"
+        verdict += " not created yet"
+    message, folded = f"{verdict}: {_obstacle(gang)}", tuple[FoldedReason, ...]()
     for kind in gang.step.kinds:
         # If one kind fits nowhere, the nodes say why.
         if gang.root.demand.get(kind) and not gang.placed and (view := gang.view(kind)) and (summary := view.summary()):
             folded = summary.folded
             member = f"pod {view.pod.metadata.name}: " if len(gang.step.pods) > 1 else ""
-            message = f"{subject} does not fit: {member}{one_line(folded, summary.nodes)}"
+            message = f"{verdict}: {member}{one_line(folded, summary.nodes)}"
             break
     reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
     is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)

@@ -16,6 +16,7 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.membership import member_rank
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod
@@ -131,6 +132,11 @@ class NextStep:
         return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts + ready)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
+        if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
+            # It has no condition of its own that could say this.
+            why = self.unready[stand_in.key]
+            message = f"{self.job.key} waits for pod {stand_in.metadata.name}: {why.message}"
+            return Refusal(reason=why.reason, message=message, wake=why.wake | ClusterEvent.MEMBERS)
         while child := next((one for one in group.children if not one.is_satisfied(counts)), None):
             group = child
         # Without the present number: each new pod would rewrite the condition of all others.

@@ -1,19 +1,25 @@
 """Says which PodGroups should exist, given pods, their owners and custom workloads in any order."""
 
-from collections.abc import Iterable, Iterator, Mapping
+import json
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import reduce
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import duration_of
-from dra_scheduling.grouping.gang_shapes import SHAPES, GangShape, ShapeInput, UngroupableError, annotated_shape
+from dra_scheduling.jobs.families.family import GangShape, ShapeInput, UngroupableError, annotated_shape
+from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
+from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION, job_of_group, spec_of
 from dra_scheduling.jobs.membership import (
     Grouping,
     GroupSource,
+    Membership,
     class_name,
+    gang_by_owners,
+    group_key,
     is_relay,
     membership_of,
     relay_key,
@@ -24,19 +30,26 @@ from dra_scheduling.jobs.owner_kinds import (
     GroupedBy,
     OwnerKind,
     default_class,
+    family_of,
     group_and_kind,
     owner_kind,
 )
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.formats import versioned
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup, PodGroupSpec
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION, NO_DESCRIPTION, Description
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.model.workloads import OwnerObject
-from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as
+from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as, write_value
 
 NEVER_STALE = "-1s"
+DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION)
+_EDITED = 2
+LONGEST_DESCRIPTION = 200_000
+"""The annotations of an object may have 256 KiB together."""
 
 
 class WorkloadKey(NamedTuple):
@@ -76,6 +89,9 @@ class PodGrouper:
         """The groups that were derived from each workload, or found it missing."""
         self._sources: dict[JobKey, list[WorkloadKey]] = {}
         self._unreadable: dict[WorkloadKey, str] = {}
+        self._generations: dict[WorkloadKey, int] = {}
+        self._stored: dict[JobKey, OwnerReference] = {}
+        """The groups of custom workloads that exist, with or without pods."""
 
     @property
     def groups(self) -> list[JobKey]:
@@ -104,6 +120,7 @@ class PodGrouper:
     def set_workload(self, name: WorkloadKey, raw: Mapping[str, object] | None) -> set[JobKey]:
         """Take in a custom workload as JSON, or with None forget it. Raises `InvalidObjectError` for bad metadata."""
         before, problem = self._workloads.pop(name, None), self._unreadable.pop(name, None)
+        self._generations.pop(name, None)
         after = None if raw is None else self._read(name, raw)
         if before == after and problem == self._unreadable.get(name):
             return set()
@@ -118,6 +135,51 @@ class PodGrouper:
         for key in touched:
             self._link(key)
         return touched
+
+    def set_stored(self, key: JobKey, group: PodGroup | None) -> None:
+        """Note that a PodGroup exists, or with None that it is gone."""
+        owners = group.metadata.owner_references[:1] if group and group.is_managed else ()
+        owner = next((one for one in owners if owner_kind(one).grouped_by is GroupedBy.SPEC), None)
+        if exchange(self._stored, key, owner) != owner:
+            self._link(key)
+
+    @property
+    def stored_groups(self) -> list[JobKey]:
+        """The groups of custom workloads that exist."""
+        return sorted(self._stored)
+
+    def members(self, key: JobKey) -> Collection[Pod]:
+        """Return the pods of a group that are neither finished nor terminating."""
+        return self._wanted[key].pods.values() if key in self._wanted else ()
+
+    def source(self, key: JobKey) -> tuple[WorkloadKey, int] | None:
+        """Return the workload whose spec describes a group, with the generation that is known of it."""
+        name = next(self._lineage(key), None)
+        is_described = name is not None and name.kind.grouped_by is GroupedBy.SPEC and name in self._generations
+        return (name, self._generations[name]) if name is not None and is_described else None
+
+    def description_without_pods(self, key: JobKey) -> str | None:
+        """Return the annotation for a stored group whose pods are gone; None if there is nothing to say."""
+        owner, chain = self._stored.get(key), self._chain(key)
+        if owner is None or not chain or owner.uid not in {"", chain[0].metadata.uid}:
+            return None
+        try:
+            description = self._shape(key, owner, chain[0], _terms_of(chain)).description
+            return _text_of(replace(description, is_stopped=True) if chain[0].metadata.is_deleting else description)
+        except UngroupableError:
+            return None
+
+    def ignored_topology(self, group: PodGroup) -> list[str]:
+        """Return the annotations of its pods that require a level which the group does not have, with their values."""
+        asking: dict[object, tuple[Membership, Pod]] = {}
+        for pod in self.members(JobKey(*group.key)):
+            if (levels := required_levels(pod)) and (member := gang_by_owners(pod, self._owners.lineage(pod))):
+                asking.setdefault((member.place.part, levels), (member, pod))
+        if not asking:
+            return []
+        job = job_of_group(group)
+        found = (ignored_levels(job, job.leaf_at(one.subgroup, one.replica, ""), pod) for one, pod in asking.values())
+        return sorted({f"{key}: {level[:100]}" for some in found for key, level in some})
 
     def kind_of(self, owner: OwnerReference) -> OwnerKind | None:
         """Return the kind of an owner if it is a watched one."""
@@ -143,14 +205,16 @@ class PodGrouper:
             return Ungroupable(self._wanted[key].owner, str(error))
 
     def _read(self, name: WorkloadKey, raw: Mapping[str, object]) -> CustomWorkload:
-        bare = {**raw, "spec": {}}
+        bare = {**raw, "spec": {}, "status": {}}
         try:
             value = read_as(CustomWorkload, raw if name.kind.grouped_by is GroupedBy.SPEC else bare)
         except InvalidObjectError as error:
             value = read_as(CustomWorkload, bare)
             self._unreadable[name] = f"{error.path}: {error.problem}"
-        # Without these, a change of its status is no change.
-        self._workloads[name] = replace(value, metadata=replace(value.metadata, resource_version="", generation=0))
+        generation = self._generations[name] = value.metadata.generation
+        # So a change of what is not read is no change. Families ask only whether there was an edit.
+        metadata = replace(value.metadata, resource_version="", generation=min(generation, _EDITED))
+        self._workloads[name] = replace(value, metadata=metadata)
         return self._workloads[name]
 
     def _regroup(self, pods: list[ObjectKey]) -> set[JobKey]:
@@ -192,7 +256,7 @@ class PodGrouper:
 
     def _lineage(self, key: JobKey) -> Iterator[WorkloadKey]:
         """Yield the group's custom workload and those above it; the last one may not be known."""
-        owner = self._wanted[key].top if key in self._wanted else self._relayed.get(key)
+        owner = self._wanted[key].top if key in self._wanted else self._relayed.get(key) or self._stored.get(key)
         for _ in range(LONGEST_LINEAGE):
             if owner is None or (kind := self.kind_of(owner)) is None:
                 return
@@ -202,6 +266,12 @@ class PodGrouper:
 
     def _chain(self, key: JobKey) -> list[CustomWorkload]:
         return [self._workloads[name] for name in self._lineage(key) if name in self._workloads]
+
+    def _shape(self, key: JobKey, owner: OwnerReference, workload: CustomWorkload, terms: OwnerTerms) -> GangShape:
+        if problem := self._unreadable.get(next(self._lineage(key))):
+            raise UngroupableError(problem)
+        gang = key.name.removeprefix(group_key(key.namespace, owner).name).removeprefix("-")
+        return family_of(owner).describe(ShapeInput(workload, terms, gang=gang))
 
     def _of_pods(self, key: JobKey, wanted: _Wanted) -> PodGroup | None:
         first = min(wanted.pods.values(), key=lambda pod: pod.rank)
@@ -214,11 +284,9 @@ class PodGrouper:
             shape = annotated_shape(terms)
         elif not chain or owner.uid not in {"", chain[0].metadata.uid} or chain[0].metadata.is_deleting:
             return None
-        elif problem := self._unreadable.get(next(self._lineage(key))):
-            raise UngroupableError(problem)
         else:
             terms = OwnerTerms(priority_class=chain[0].spec.priority_class_name).over(terms).over(_inherited(of_pod))
-            shape = SHAPES[owner.kind](ShapeInput(chain[0], terms, list(wanted.pods.values())))
+            shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         named = class_name(first, terms, default) or first.spec.priority_class_name
         return _pod_group(key, owner, shape, replace(terms, priority_class=named))
@@ -227,6 +295,19 @@ class PodGrouper:
 def is_empty_relay(group: PodGroup) -> bool:
     """Whether the group is the relay of an owner without labels. It is not created, but one that exists is emptied."""
     return is_relay(group.metadata) and group.metadata.labels == MANAGED_BY
+
+
+def updated(stored: PodGroup, wanted: PodGroup) -> PodGroup:
+    """Return a stored group as the role leaves it. As in KAI, its queue and what only users set stay."""
+    own = stored.spec
+    spec = replace(
+        wanted.spec,
+        queue=own.queue,
+        mark_unschedulable=own.mark_unschedulable,
+        scheduling_backoff=own.scheduling_backoff,
+    )
+    kept = {name: text for name, text in stored.metadata.annotations.items() if name not in DERIVED_ANNOTATIONS}
+    return replace(stored, metadata=replace(stored.metadata, annotations=kept | wanted.metadata.annotations), spec=spec)
 
 
 def _terms_of(chain: Iterable[CustomWorkload]) -> OwnerTerms:
@@ -245,28 +326,40 @@ def _inherited(terms: OwnerTerms) -> OwnerTerms:
     )
 
 
+def _text_of(description: Description) -> str | None:
+    """Return the annotation, without templates if it would be too long with them. Raises `UngroupableError`."""
+    if description is NO_DESCRIPTION:
+        return None
+    bare = replace(description, parts=tuple(replace(one, template=None) for one in description.parts))
+    for one in (description, bare):
+        text = versioned(json.dumps(write_value(one), separators=(",", ":"), sort_keys=True))
+        if len(text) <= LONGEST_DESCRIPTION:
+            return text
+    raise UngroupableError(f"the description of its {len(bare.parts)} parts does not fit into an annotation")
+
+
 def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms) -> PodGroup:
     for text in (terms.preemption_delay, terms.staleness_grace):
         if text and duration_of(text) is None:
             raise UngroupableError(f'an annotation has "{text[:40]}" in place of a duration such as 90s')
-    direct = sum(not one.parent for one in shape.subgroups)
+    annotations = {SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {}
+    if (description := _text_of(shape.description)) is not None:
+        annotations[DESCRIPTION_ANNOTATION] = description
     metadata = ObjectMeta(
         name=key.name,
         namespace=key.namespace,
         labels=MANAGED_BY,
-        annotations={SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {},
+        annotations=annotations,
         owner_references=(OwnerReference(owner.api_version, owner.kind, owner.name, owner.uid),),
     )
-    spec = PodGroupSpec(
-        min_member=None if direct else shape.minimum,
-        min_sub_group=(shape.minimum or direct) if direct else None,
-        sub_groups=shape.subgroups,
+    # A Knative revision below its scale still serves requests.
+    is_never_stale = terms.min_scale or owner_kind(owner).ends_broken_gangs
+    spec = replace(
+        spec_of(shape, terms.constraint),
         queue=terms.queue_name or DEFAULT_QUEUE,
         priority_class_name=terms.priority_class,
         preemptibility=terms.preemptibility,
-        topology_constraint=shape.constraint if shape.constraint.is_set else terms.constraint,
         preemption_delay=terms.preemption_delay,
-        # A Knative revision below its scale still serves requests.
-        staleness_grace_period=terms.staleness_grace or (NEVER_STALE if terms.min_scale else ""),
+        staleness_grace_period=terms.staleness_grace or (NEVER_STALE if is_never_stale else ""),
     )
     return PodGroup(metadata, spec)

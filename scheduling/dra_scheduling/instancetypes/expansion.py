@@ -6,9 +6,11 @@ from typing import Generic, TypeVar
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.requirements import ZONE_LABEL, Requirement, Requirements
 from dra_scheduling.basics.resources import CPU, PODS, Resources
+from dra_scheduling.basics.times import duration_of
 from dra_scheduling.instancetypes.bound_attributes import BoundAttribute, bound_attributes
 from dra_scheduling.instancetypes.device_checks import check_amounts, check_devices, check_whole
 from dra_scheduling.instancetypes.device_groups import DriverPool, pools_of
@@ -29,6 +31,7 @@ from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, S
 from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Quantity
 
 MOST_KEPT = 2048
+LONGEST_LAUNCH = 86_400
 USUAL_PODS = Quantity.from_int(110)
 """What a kubelet admits where nobody says otherwise."""
 NOWHERE = (Requirement(key=ZONE_LABEL),)
@@ -63,7 +66,7 @@ class Expanded(msgspec.Struct, frozen=True, kw_only=True, eq=False):
     offered: dict[str, Quantity]
     allocatable: Resources
     drivers: dict[str, int]
-    volume_attach_limits: dict[str, int]
+    volume_attach_limits: dict[str, int] = msgspec.field(default_factory=dict)
     declared_features: tuple[str, ...] = ()
     candidate: DeviceHostType
     devices: ExpandedDevices
@@ -147,6 +150,7 @@ def _expanded(content: _Content[InstanceTypeSpec], features: Features) -> Expand
     name, spec = content.name, content.value
     findings = Findings()
     requirements = type_requirements(name, spec, findings)
+    _check_launch_timeout(spec.launch_timeout, findings)
     capacity = {PODS: USUAL_PODS, **spec.capacity}
     offered = _offered(spec, capacity, findings)
     devices = _devices(_Content("", spec.devices), features)
@@ -196,6 +200,11 @@ def _published_pools(devices: ExpandedDevices) -> tuple[DriverPool, ...]:
     return tuple(with_values(pool, devices.bound) for pool in devices.pools)
 
 
+def _check_launch_timeout(text: str, findings: Findings) -> None:
+    if text and not 1 <= (duration_of(text) or 0) <= LONGEST_LAUNCH:
+        findings.fault("spec.launchTimeout", f"is {text!r}, expected a duration from 1s to 24h, such as 45m")
+
+
 def _offered(spec: InstanceTypeSpec, capacity: Mapping[str, Quantity], findings: Findings) -> dict[str, Quantity]:
     check_amounts(spec.capacity, "spec.capacity", findings)
     check_amounts(spec.overhead, "spec.overhead", findings)
@@ -223,3 +232,6 @@ def _whole(offered: Mapping[str, Quantity]) -> Resources:
 
 def _owner(node_name: str, node_uid: str) -> OwnerReference:
     return OwnerReference(api_version="v1", kind="Node", name=node_name, uid=node_uid, controller=True)
+
+
+keep_old_names(__name__)

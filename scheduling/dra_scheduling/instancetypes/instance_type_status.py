@@ -43,11 +43,12 @@ def _said(expanded: Expanded, present: InstanceTypeStatus) -> InstanceTypeStatus
         device_count=sum(expanded.drivers.values()),
         drivers=drivers,
         devices=", ".join(f"{one.devices} {one.driver}" for one in drivers),
-        cheapest_price=_decimal(min(prices)) if prices else "",
+        cheapest_price=decimal_text(min(prices)) if prices else "",
     )
 
 
-def _decimal(price: Quantity) -> str:
+def decimal_text(price: Quantity) -> str:
+    """Return a price as people write it: `0.25`, not `250m`."""
     whole, rest = divmod(price.nano, NANO_PER_UNIT)
     return f"{whole}.{rest:09}".rstrip("0").rstrip(".")
 

@@ -30,7 +30,7 @@ def template_slices(pools: Iterable[DriverPool]) -> tuple[ResourceSlice, ...]:
     """Return the slices to plan with. What they say about nodes does not matter."""
     return tuple(
         ResourceSlice(
-            metadata=ObjectMeta(name=f"{part.driver}-{number:04}"),
+            metadata=ObjectMeta(name=f"{part.driver.lower()}-{number:04}"),
             spec=_spec(part, ResourcePool(name=TEMPLATE_POOL, resource_slice_count=count), node_name=""),
         )
         for pool in pools
@@ -43,7 +43,7 @@ def published_slices(pools: Iterable[DriverPool], owner: OwnerReference, generat
     node = owner.name
     return tuple(
         ResourceSlice(
-            metadata=ObjectMeta(name=f"{node}-{part.driver}-{number}", owner_references=(owner,)),
+            metadata=ObjectMeta(name=f"{node}-{part.driver.lower()}-{number}", owner_references=(owner,)),
             spec=_spec(part, ResourcePool(name=node, generation=generation, resource_slice_count=count), node),
         )
         for pool in pools

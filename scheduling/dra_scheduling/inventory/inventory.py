@@ -12,12 +12,17 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.requirements import WELL_KNOWN_LABELS, Requirement
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.inventory.daemonset_overhead import DaemonSetOverhead, requested_by, takes_devices
+from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.known_daemonsets import DaemonSets
 from dra_scheduling.inventory.machine import Machine, machine_of
 from dra_scheduling.inventory.machines import MachineTable
 from dra_scheduling.inventory.nodepool_templates import PoolTemplate, template_of
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.inventory.nominations import NOMINATED_PODS, REQUESTED_DRIVERS, Nominee, nominees_of, nominees_text
+from dra_scheduling.inventory.nominations import (
+    REQUESTED_DRIVERS,
+    nominees_of,
+    with_nominees,
+)
 from dra_scheduling.inventory.tainted_devices import TaintedDevices
 from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
@@ -41,6 +46,7 @@ class Inventory:
         "_by_node",
         "_claim_templates",
         "_daemons",
+        "_delegates",
         "_expanded",
         "_features",
         "_groups",
@@ -56,8 +62,14 @@ class Inventory:
         "claims",
     )
 
-    def __init__(self, features: Features = DEFAULT_FEATURES, groups: frozenset[str] | None = None) -> None:
-        """`groups` are those of the node classes whose NodePools are planned with; None stands for all."""
+    def __init__(
+        self, features: Features = DEFAULT_FEATURES, groups: frozenset[str] | None = None, *, delegates: bool = False
+    ) -> None:
+        """`groups` are those of the node classes whose NodePools are planned with; None stands for all.
+
+        With `delegates` the other pools are planned with too, and Karpenter launches their NodeClaims.
+        """
+        self._delegates = delegates
         self._features = features
         self._groups = groups
         self._pools: dict[str, NodePool] = {}
@@ -145,14 +157,23 @@ class Inventory:
     def templates(self) -> tuple[PoolTemplate, ...]:
         """Return the NodePools that nodes may be made for: by weight, the heaviest first, then by name.
 
-        A pool of fixed size makes no nodes for pods, nor does one of another group, one that is being deleted, or one
-        that is invalid.
+        A pool of fixed size makes no nodes for pods, nor does one that is being deleted or invalid. One of another
+        group does only if it is delegated to, and while Karpenter says that it is ready.
         """
         if self._templates is None:
             usable = [pool for pool in self._pools.values() if self._may_grow(pool)]
             usable.sort(key=lambda pool: (-pool.spec.weight, pool.name))
             self._templates = tuple(map(self._template_of, usable))
         return self._templates
+
+    def is_karpenters(self, claim: NodeClaim) -> bool:
+        """Whether Karpenter has planned the NodeClaim, in a pool that is not ours: we do not know what room is left."""
+        is_foreign = self._groups is not None and claim.spec.node_class_ref.group not in self._groups
+        return is_foreign and not is_delegated(claim)
+
+    def is_delegated(self, pool: NodePool) -> bool:
+        """Whether NodeClaims are written into the pool for Karpenter to launch."""
+        return self._delegates and not self._is_ours(pool)
 
     def template(self, name: str) -> PoolTemplate | None:
         """Return what a NodePool starts from, whether or not it may still grow."""
@@ -247,7 +268,11 @@ class Inventory:
     def _apply_pool(self, pool: NodePool) -> ClusterEvent:
         before = self._pools.get(pool.name)
         self._pools[pool.name] = pool
-        if before is not None and before.spec == pool.spec and self._may_grow(before) == self._may_grow(pool):
+        if (
+            before is not None
+            and _written_from(before) == _written_from(pool)
+            and self._may_grow(before) == self._may_grow(pool)
+        ):
             return ClusterEvent.NOTHING
         return self._forget_answers()
 
@@ -316,7 +341,7 @@ class Inventory:
 
     def _template_of(self, pool: NodePool) -> PoolTemplate:
         """Return what nodes of the pool start from: labels that its types speak of may be whatever those say."""
-        template = template_of(pool)
+        template = template_of(pool, is_delegated=self.is_delegated(pool))
         types = self._of_class(pool.spec.template.spec.node_class_ref.name)
         told = frozenset(key for _, one in types for key in one.requirements.by_key)
         opened = replace(template.requirements, open_keys=template.requirements.open_keys | told)
@@ -344,8 +369,11 @@ class Inventory:
         valid = pool.condition("ValidationSucceeded")
         # What is wrong with a pool may not be written yet.
         is_invalid = (valid is not None and valid.status == "False") or bool(pool_faults(pool))
-        is_ours = self._groups is None or pool.spec.template.spec.node_class_ref.group in self._groups
-        return is_ours and not pool.metadata.is_deleting and pool.spec.replicas is None and not is_invalid
+        is_served = pool.is_ready if self.is_delegated(pool) else self._is_ours(pool)
+        return is_served and not pool.metadata.is_deleting and pool.spec.replicas is None and not is_invalid
+
+    def _is_ours(self, pool: NodePool) -> bool:
+        return self._groups is None or pool.spec.template.spec.node_class_ref.group in self._groups
 
     def _forget_answers(self) -> ClusterEvent:
         self._templates = None
@@ -366,6 +394,11 @@ def _with_labels(machine: Machine, template: PoolTemplate) -> Machine:
     return replace(machine, requirements=(*machine.requirements, *more))
 
 
+def _written_from(pool: NodePool) -> tuple[object, ...]:
+    """Return what of a pool goes into its NodeClaims: the owner, and in the annotations Karpenter's hash."""
+    return pool.spec, pool.metadata.uid, pool.metadata.annotations
+
+
 def _prospects(claim: NodeClaim) -> tuple[object, ...]:
     """Return what of a NodeClaim decides what its pool may still make: its machine, and whether it is at its end."""
     ended = tuple(one.type for one in claim.status.conditions if one.status == "False")
@@ -381,7 +414,4 @@ def _take_out(names: dict[str, dict[str, None]], key: str, name: str) -> None:
 
 def _with_decided(known: NodeClaim, decided: NodeClaim) -> NodeClaim:
     """Return the NodeClaim as the API has it, with the pods that it was decided to take since."""
-    nominees: dict[Nominee, None] = dict.fromkeys((*nominees_of(known), *nominees_of(decided)))
-    drivers = decided.metadata.annotations.get(REQUESTED_DRIVERS, "")
-    added = {NOMINATED_PODS: nominees_text(nominees)} | ({REQUESTED_DRIVERS: drivers} if drivers else {})
-    return replace(known, metadata=replace(known.metadata, annotations={**known.metadata.annotations, **added}))
+    return with_nominees(known, nominees_of(decided), decided.metadata.annotations.get(REQUESTED_DRIVERS, ""))

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords, without_old_keywords
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import CPU
 from dra_scheduling.extended_resources.resource_names import is_extended_name
@@ -26,7 +27,7 @@ class MachineOffering(msgspec.Struct, frozen=True, kw_only=True):
     capacity: int | None = None
 
 
-class Machine(msgspec.Struct, frozen=True, kw_only=True):
+class Machine(msgspec.Struct, frozen=True, kw_only=True, metaclass=OldKeywords):
     """An instance type, or a node that exists: what it is like, what it has room for, and its devices by type.
 
     `name` is what its nodes have as `node.kubernetes.io/instance-type`, `instance_type` the name of the InstanceType.
@@ -49,6 +50,7 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
     daemons: tuple[DaemonSetOverhead, ...] = ()
     unsettled: tuple[DaemonSetOverhead, ...] = ()
     device_daemons: tuple[ObjectKey, ...] = ()
+    alike = OldAttribute("equivalent")
 
     @property
     def has_devices(self) -> bool:
@@ -69,9 +71,12 @@ class Machine(msgspec.Struct, frozen=True, kw_only=True):
         return any(daemon.may_run(within.narrowed(one)) for one in had or [()])
 
 
+_machine = without_old_keywords(Machine)
+
+
 def machine_of(instance_type: str, expanded: Expanded, devices: DeviceHostType) -> Machine:
     """Return the machine, with these devices, that nodes of the InstanceType of that name will be."""
-    return Machine(
+    return _machine(
         name=expanded.name,
         instance_type=instance_type,
         requirements=tuple(expanded.requirements.by_key[key] for key in sorted(expanded.requirements.by_key)),
@@ -95,7 +100,7 @@ def machine_of(instance_type: str, expanded: Expanded, devices: DeviceHostType) 
 
 def machine_of_node(node: Node, free: Mapping[str, int], devices: DeviceHostType) -> Machine:
     """Return a node that exists as a machine with so much room and no choice left."""
-    return Machine(
+    return _machine(
         name=devices.name,
         declared_features=node.status.declared_features,
         offerings=(MachineOffering(),),

@@ -1,11 +1,16 @@
 """Tables of instance types that answer for hundreds of types with a few operations."""
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from bisect import bisect_left
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
+from itertools import accumulate
 from math import inf
+from operator import or_
 
 import msgspec
 
+from dra_deprecated.old_methods import OldMachineTable
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.devices.bits import members
@@ -27,7 +32,7 @@ class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
     members: int
 
 
-class MachineTable:
+class MachineTable(OldMachineTable):
     """Some machines in the order of their names; sets of them are bits, and every question is answered once."""
 
     __slots__ = (
@@ -37,6 +42,7 @@ class MachineTable:
         "_candidates",
         "_load",
         "_offered",
+        "_price_lists",
         "_values",
         "everything",
         "machine_class",
@@ -52,6 +58,7 @@ class MachineTable:
         self._by_attach_limit: dict[str, dict[int, int]] = {}
         self._by_offer: dict[frozenset[str], tuple[tuple[frozenset[str], int], ...]] = {}
         self._offered: dict[Hashable, tuple[int, list[float]]] = {}
+        self._price_lists: dict[Hashable, Callable[[int], float]] = {}
         self._values: dict[Hashable, dict[str, int]] = {}
         self._candidates: dict[int, tuple[DeviceHostType, ...]] = {}
 
@@ -165,8 +172,17 @@ class MachineTable:
 
     def cheapest(self, mask: int, requirements: Requirements) -> float:
         """Return the lowest price of a set of machines under these requirements, infinity where none can be had."""
-        _, prices = self._prices(requirements)
-        return min((prices[number] for number in members(mask)), default=inf)
+        return self.price_list(requirements)(mask)
+
+    def price_list(self, requirements: Requirements) -> Callable[[int], float]:
+        """Return `cheapest` for these requirements, as a function that takes a few steps whatever the set."""
+        key = _key_of(requirements)
+        found = self._price_lists.get(key)
+        if found is None:
+            if len(self._price_lists) >= MAX_KEPT_ANSWERS:
+                self._price_lists.clear()
+            found = self._price_lists[key] = _price_list(self._prices(requirements)[1])
+        return found
 
     def is_settled(self, mask: int, known: Requirements, wanted: Requirements) -> bool:
         """Whether whatever can be had of these machines under `known` meets `wanted` anyway."""
@@ -239,6 +255,13 @@ def _classes_of(machines: Sequence[Machine]) -> Iterator[MachineClass]:
         yield MachineClass(first=first, members=masks[kind])
 
 
+def _price_list(prices: Sequence[float]) -> Callable[[int], float]:
+    order = sorted(range(len(prices)), key=prices.__getitem__)
+    up_to = list(accumulate((1 << number for number in order), or_))
+    ascending = [*(prices[number] for number in order), inf]
+    return lambda mask: ascending[bisect_left(up_to, 1, key=mask.__and__)]
+
+
 def _candidate_of(first: Machine, members: Iterable[Machine]) -> DeviceHostType:
     offerings = dict.fromkeys(offering for machine in members for offering in machine.devices.offerings)
     return msgspec.structs.replace(first.devices, offerings=tuple(offerings))
@@ -250,3 +273,6 @@ def _key_of(requirements: Requirements) -> Hashable:
 
 def _bits(verdicts: Iterable[bool]) -> int:
     return sum(1 << number for number, verdict in enumerate(verdicts) if verdict)
+
+
+keep_old_names(__name__)

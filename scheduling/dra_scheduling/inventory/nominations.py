@@ -7,7 +7,9 @@ process knew.
 from collections.abc import Iterable
 
 import msgspec
+from msgspec.structs import replace
 
+from dra_scheduling.model.formats import FORMAT_VERSION, NOMINATED_PODS_VERSION, version_problem
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
@@ -31,6 +33,8 @@ class Nominee(msgspec.Struct, frozen=True, order=True):
 def nominees_of(claim: NodeClaim) -> tuple[Nominee, ...]:
     """Return the pods that the NodeClaim names, in the order of their planning; what cannot be read names nobody."""
     text = claim.metadata.annotations.get(NOMINATED_PODS, "")
+    if version_problem(claim.metadata.annotations.get(NOMINATED_PODS_VERSION)):
+        return ()
     try:
         written = msgspec.json.decode(text, type=list[str]) if text else []
     except msgspec.DecodeError:
@@ -49,6 +53,18 @@ def nominees_text(nominees: Iterable[Nominee]) -> str:
     """Return the value of the annotation."""
     entries = [f"{one.key.namespace}/{one.key.name}/{one.uid}" for one in nominees]
     return msgspec.json.encode(entries).decode()
+
+
+def nominee_annotations(nominees: Iterable[Nominee]) -> dict[str, str]:
+    """Return the annotation and its format version."""
+    return {NOMINATED_PODS: nominees_text(nominees), NOMINATED_PODS_VERSION: str(FORMAT_VERSION)}
+
+
+def with_nominees(claim: NodeClaim, nominees: Iterable[Nominee], drivers: str = "") -> NodeClaim:
+    """Return the NodeClaim with these pods behind those that it names, and with these requested drivers, if any."""
+    added = nominee_annotations(dict.fromkeys((*nominees_of(claim), *nominees)))
+    added |= {REQUESTED_DRIVERS: drivers} if drivers else {}
+    return replace(claim, metadata=replace(claim.metadata, annotations={**claim.metadata.annotations, **added}))
 
 
 def requested_drivers(claim: NodeClaim) -> tuple[str, ...]:

@@ -8,7 +8,7 @@ import msgspec
 
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
-from dra_scheduling.model.pods import PodResourceClaim, Rank
+from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
 
 LONE_POD, POD_GROUP, KUBERNETES_GROUP = "Pod", "PodGroup", "PodGroup.scheduling.k8s.io"
 COMPOSITE_GROUP = "CompositePodGroup"
@@ -87,6 +87,22 @@ class MemberGroup(msgspec.Struct, frozen=True, kw_only=True):
 ONE_POD = MemberGroup()
 
 
+def replica_leaf(subgroup: str, replica: str) -> str:
+    """Return the name of the leaf of an indivisible replica. No subgroup of a spec has a dot in its name."""
+    return f"{subgroup}.{replica}"
+
+
+class LaterMembers(msgspec.Struct, frozen=True):
+    """Pods of a leaf that the controller creates only once a leader is placed or ready.
+
+    `template` is one of them as it will be, without a UID. A copy under any other name belongs to the same leaf.
+    """
+
+    leaf: str
+    count: int
+    template: Pod
+
+
 class Job(msgspec.Struct, frozen=True, kw_only=True):
     """What scheduling knows of a job, apart from its members. Times are RFC 3339 text, durations seconds."""
 
@@ -111,21 +127,36 @@ class Job(msgspec.Struct, frozen=True, kw_only=True):
     """None for the default, negative for never."""
     marks_unschedulable: bool = True
     """Whether its pending pods get the reason Unschedulable, to which autoscalers react."""
+    may_grow: bool = False
+    """Whether its workload can be scaled while it runs, so that being below the minimum need not mean a loss."""
+    replicated: frozenset[str] = frozenset()
+    """The subgroups that have a leaf for each of their indivisible replicas."""
+    has_vital_pod: bool = False
+    """Whether the other members end with one of them, although the job is no gang."""
     fault: Refusal | None = None
     """Why no member can be scheduled: the group is missing or invalid."""
+
+    def leaf_at(self, subgroup: str, index: int, replica: str) -> str:
+        """Return the leaf of a subgroup's pod with this index, or of this replica; the job may have no such leaf."""
+        segments = self.segments
+        if not self.root.children:
+            return ""
+        if segments is not None and segments.subgroup == subgroup:
+            return f"{subgroup}-{(index - segments.first) // segments.size}"
+        return replica_leaf(subgroup, replica) if subgroup in self.replicated else subgroup
 
     @property
     def is_gang(self) -> bool:
         """Whether the placement of one member depends on the others."""
         root = self.root
-        return root.minimum > 1 or bool(root.children) or root.constraint.is_set
+        return root is not ONE_POD and (root.minimum > 1 or bool(root.children) or root.constraint.is_set)
 
     @property
     def is_evicted_singly(self) -> bool:
         """Whether no member ever has to be evicted because another one is."""
         if self.disruption is DisruptionMode.SINGLE:
             return not any(group.is_whole for group in self.root.walk())
-        return self.disruption is DisruptionMode.MINIMUM and not self.is_gang
+        return self.disruption is DisruptionMode.MINIMUM and not self.is_gang and not self.has_vital_pod
 
     @property
     def is_preemptible(self) -> bool:

@@ -1,29 +1,42 @@
 """The jobs of a cluster and their members. Lone pods take no memory here."""
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey
+from dra_scheduling.jobs.families.family import MemberPlace, Replacement
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey, LaterMembers
 from dra_scheduling.jobs.kai_groups import job_of_group
+from dra_scheduling.jobs.kept_queues import KeptQueues
 from dra_scheduling.jobs.kubernetes_trees import KubernetesTrees
+from dra_scheduling.jobs.later_members import later_members
 from dra_scheduling.jobs.member_tally import CountedMember, MemberTally
 from dra_scheduling.jobs.membership import (
     Grouping,
     GroupSource,
     Membership,
+    gang_by_owners,
+    group_key,
+    has_completed,
     is_relay,
     lone_job,
     member_rank,
     membership_of,
     missing_group,
+    queue_relay,
 )
-from dra_scheduling.jobs.owner_index import OwnerIndex
+from dra_scheduling.jobs.owner_index import Lineage, OwnerIndex, OwnerKey
+from dra_scheduling.jobs.owner_kinds import is_vital
+from dra_scheduling.jobs.pod_replacements import replacement_of, seconds_until_replaced
+from dra_scheduling.jobs.raised_minimums import RaisedMinimums
+from dra_scheduling.jobs.siblings import Siblings
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
+from dra_scheduling.jobs.workload_lives import WorkloadLives
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
@@ -33,23 +46,21 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesPodGroup,
     KubernetesWorkload,
 )
-from dra_scheduling.model.podgroups import JobObject, PodGroup, PriorityClass, Topology
-from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
-from dra_scheduling.model.workloads import MetadataObject, OwnerObject
+from dra_scheduling.model.podgroups import (
+    POD_GROUP_ANNOTATION,
+    SUBGROUP_LABEL,
+    JobObject,
+    PodGroup,
+    PriorityClass,
+    Topology,
+)
+from dra_scheduling.model.pods import Pod, Rank
+from dra_scheduling.model.workloads import BatchJob, Deployment, MetadataObject, OwnerObject
 from dra_scheduling.state.commitments import Commitments
 
+__all__ = ["JobIndex", "JobWatcher", "has_completed"]
+
 JobWatcher = Callable[[Sequence[Pod]], object]
-
-
-def has_completed(pod: Pod) -> bool:
-    """Whether the pod has done its work.
-
-    One that exits with 0 when it is deleted has the phase Succeeded, too. So has a server whose node shuts down.
-    """
-    if pod.status.phase != "Succeeded" or pod.metadata.is_deleting:
-        return False
-    was_stopped = any(one.type == DISRUPTION_TARGET and one.status == "True" for one in pod.status.conditions)
-    return not (was_stopped and pod.spec.restart_policy == "Always")
 
 
 class JobIndex:
@@ -57,7 +68,11 @@ class JobIndex:
 
     def __init__(self, placements: Commitments, grouping: Grouping = Grouping.SNAPSHOT) -> None:
         self._grouping = grouping
-        self._owners = OwnerIndex()
+        self._owners = OwnerIndex(self._keep_queues)
+        self.kept_queues = KeptQueues()
+        self._lives = WorkloadLives(awaits_confirmation=grouping is Grouping.WATCHED)
+        self._siblings = Siblings()
+        self.raised = RaisedMinimums(self._lives, self.tally)
         self._has_queues = False
         self.groups: dict[JobKey, PodGroup | KubernetesGroup] = {}
         self.kubernetes = KubernetesTrees()
@@ -76,6 +91,7 @@ class JobIndex:
         self._implied: dict[JobKey, Counter[Job]] = {}
         """The same definitions, counted: most members agree."""
         self._tallies: dict[JobKey, MemberTally] = {}
+        self._stand_ins: dict[JobKey, set[ObjectKey]] = {}
         placements.pod_watchers.append(self._touch_member)
 
     def __iter__(self) -> Iterator[Job]:
@@ -93,7 +109,10 @@ class JobIndex:
             return None
         job = self._jobs.get(membership.job)
         if job is not None:
-            return job
+            if pod.spec.node_name:
+                return job
+            # Pending members share the fate of the stand-ins.
+            return self.whole(job) if job.key in self._stand_ins else self.raised.for_pending(job)
         # Such a pod waits if it is pending, and counts as a lone pod if it runs.
         return replace(self._lone_job(pod), fault=missing_group(membership))
 
@@ -105,14 +124,20 @@ class JobIndex:
         """Return the job of any pod."""
         return self.group_of(pod) or self._lone_job(pod)
 
+    def queue_to_keep(self, pod: Pod) -> str:
+        """Return the queue that a pending pod keeps once it is bound."""
+        membership = self.membership(pod)
+        # Otherwise the pods of a rolling update to another queue would inherit the old one.
+        return (self._lone_job(pod) if membership and _is_loose(membership) else self.job_of(pod)).queue
+
     def leaf_of(self, job: Job, pod: Pod) -> str:
         """Return the name of the leaf that a member belongs to; the job may have no leaf of that name."""
         if not job.root.children:
             return ""
-        member, segments = self._memberships[pod.key], job.segments
-        if segments is None or segments.subgroup != member.subgroup:
-            return member.subgroup
-        return f"{member.subgroup}-{(member.replica - segments.first) // segments.size}"
+        member = self._memberships.get(pod.key) or self._former_membership(pod)
+        if member is None:
+            return pod.metadata.labels.get(SUBGROUP_LABEL, "")
+        return job.leaf_at(member.subgroup, member.replica, member.place.replica)
 
     def members(self, job: Job) -> list[Pod]:
         """Return the job's pods in any state, in scheduling order."""
@@ -135,12 +160,32 @@ class JobIndex:
     def tally(self, job: Job) -> MemberTally:
         """Return the counts of the job's members. They hold until the next change of a pod."""
         tally = self._tallies.get(job.key)
-        if tally is None or tally.job is not job:
+        if tally is None or (tally.job is not job and not tally.counts_for(job)):
             tally = MemberTally(job, self._keys(job))
             if job.key in self._members:
                 self._tallies[job.key] = tally
+        tally.job = job
         tally.refresh(self._counted)
+        tally.set_gone(self._lives.roster(job.key).gone)
         return tally
+
+    def completed(self, job: Job) -> Counter[str]:
+        """Return, by leaf, how many members have done their work, whether or not their pods still exist."""
+        pods = filter(None, map(self._placements.pods.get, self._keys(job)))
+        present = Counter(self.leaf_of(job, pod) for pod in pods if has_completed(pod) and not self.is_left_over(pod))
+        return present + self.completed_and_gone(job)
+
+    def completed_and_gone(self, job: Job) -> Counter[str]:
+        """Return, by leaf, the completed members that only the status of their Jobs knows of."""
+        found = Counter[str]()
+        for subgroup, count in self._lives.roster(job.key).gone.items():
+            found[job.leaf_at(subgroup, 0, "")] += count
+        return found
+
+    def is_left_over(self, pod: Pod) -> bool:
+        """Whether the pod is of an earlier run of its workload, so that it no longer counts towards the minimum."""
+        member = self._memberships.get(pod.key)
+        return member is not None and not self._lives.roster(member.job).is_current(member.place)
 
     def started_at(self, job: Job) -> float:
         """Return when the job started, in seconds since 1970: by its group or its first pod; 0 if unknown."""
@@ -148,29 +193,80 @@ class JobIndex:
         # The group's owner can write its time, and must not extend a min-runtime with that.
         return min(max(seconds_of(job.last_start), min(times)), max(times))
 
+    def comes_back(self, pod: Pod) -> bool:
+        """Whether the pod is known to be replaced, at no cost to its workload, if it is evicted."""
+        return self._replacement(pod) is Replacement.FREE and not is_vital(pod)
+
+    def is_replaced(self, pod: Pod) -> bool:
+        """Whether a controller creates another pod if this one is evicted, at a cost or not. It may be gone already."""
+        return self._replacement(pod) is not Replacement.NONE
+
+    def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
+        """Return the Deployment, ReplicaSet or StatefulSet that says how many pods like this run, and that number."""
+        return self._owners.wanted_pods(pod)
+
+    def replacement_seconds(self, pod: Pod) -> float:
+        """Return how long the pod's owner may wait before it creates a replacement."""
+        return seconds_until_replaced(pod, self._lives.batch_jobs)
+
+    def is_vital(self, pod: Pod) -> bool:
+        """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
+        return is_vital(pod)
+
+    def later_members(self, job: Job) -> Sequence[LaterMembers]:
+        """Return the pods that the controller creates only once a leader is placed or ready."""
+        stage, stages = self._lives.stages.get(job.key), self._lives.described(job.key)
+        if stage is None or stages is None or not stage.late:
+            return ()
+        return list(later_members(stage, stages, self._lives.roster(job.key), self._placements.pods))
+
+    def whole(self, job: Job) -> Job:
+        """Return the job with its `later_members` in the minimum, and an exclusive topology as a required level."""
+        stage = self._lives.stages.get(job.key)
+        return job if stage is None else stage.whole
+
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over the pod's membership, before the placements see it; return what pods this could help."""
         self.kubernetes.set_pod(pod.key, pod.spec.scheduling_group.pod_group_name)
-        membership = membership_of(pod, self._owners.apply_pod(pod), self._grouping)
-        membership = membership and self.kubernetes.in_tree(membership)
-        if self._memberships and self._memberships.get(pod.key) != membership:
+        before = self._placements.pods.get(pod.key)
+        if before is not None and before.metadata.uid != pod.metadata.uid:
+            self.kept_queues.forget(before)
+        elif before is not None and before.metadata.owner_references != pod.metadata.owner_references:
+            self.kept_queues.keep(before, self.job_of(before).queue)
+        lineage = self._owners.apply_pod(pod)
+        if lineage.unseen is not None and pod.spec.node_name:
+            # An update deletes a controller before its pods have ended, and they are members until then.
+            lineage = self._owners.former_lineage(pod)
+        membership = membership_of(pod, lineage, self._grouping)
+        if membership is None and not (self._memberships and pod.key in self._memberships):
+            return ClusterEvent.NOTHING
+        membership = membership and self._by_kept_queue(pod, lineage, membership)
+        membership = self._with_siblings(pod, lineage, membership and self.kubernetes.in_tree(membership))
+        if self._memberships.get(pod.key) != membership:
             self._leave(pod.key)
         if membership is not None:
             self._join(pod, membership)
-            before = self._placements.pods.get(pod.key)
-            if pod.spec.node_name and not (before and before.spec.node_name):
-                return ClusterEvent.MEMBERS
-        return ClusterEvent.NOTHING
+        self._lived(self._lives.set_pod(pod.key, pod, membership))
+        is_newly_bound = pod.spec.node_name and not (before and before.spec.node_name)
+        return ClusterEvent.MEMBERS if membership is not None and is_newly_bound else ClusterEvent.NOTHING
 
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
         self._owners.remove_pod(key)
+        if self.kept_queues.remembered and (pod := self._placements.pods.get(key)) is not None:
+            self.kept_queues.forget(pod)
         self.kubernetes.set_pod(key, "")
-        self._leave(key)
+        if key in self._memberships:
+            self._leave(key)
+            self._lived(self._lives.set_pod(key, None, None))
+            self._siblings.follow(key, None)
+            self._regroup_siblings(self._siblings.set_naming(key, None, None), key)
 
-    def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> None:
+    def set_owner(
+        self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
+    ) -> None:
         """Take over the metadata of an owner of pods, or with None forget it."""
-        self._regroup(self._pods(self._owners.set_owner(kind, key, meta)))
+        self._regroup(self._pods(self._owners.set_owner(kind, key, meta, replicas)))
 
     def set_queues(self, names: Collection[str]) -> None:
         """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
@@ -202,13 +298,19 @@ class JobIndex:
             case PriorityClass():
                 self.priority_classes[meta.name] = value
                 self._class_changed(meta.name)
+            case BatchJob():
+                self._set_batch_job(ObjectKey(meta.namespace, meta.name), value)
+            case Deployment():
+                self.set_owner(Deployment, ObjectKey(meta.namespace, meta.name), meta, value.spec.replicas)
             case _:
                 self.set_owner(type(value), ObjectKey(meta.namespace, meta.name), meta)
         return ClusterEvent.NOTHING
 
     def remove(self, kind: type[JobObject], key: ObjectKey) -> ClusterEvent:
         """Forget an object."""
-        if issubclass(kind, MetadataObject):
+        if kind is BatchJob:
+            self._set_batch_job(key, None)
+        elif issubclass(kind, MetadataObject):
             self.set_owner(kind, key, None)
         elif kind is Topology:
             self.topologies.pop(key.name, None)
@@ -227,9 +329,55 @@ class JobIndex:
     def _set_pod_group(self, key: ObjectKey, value: PodGroup | None) -> None:
         """Take over a relay or a job. An edit of its owner references turns one into the other."""
         relay, group = (value.metadata, None) if value and is_relay(value.metadata) else (None, value)
-        self._regroup(self._pods(self._owners.set_relay(key, relay)))
+        self._regroup(self._pods(self._owners.set_relay(key, relay or queue_relay(group))))
         if exchange(self.groups, JobKey(*key), group) or group:
-            self.set_job(JobKey(*key), job_of_group(group) if group else None)
+            job = job_of_group(group) if group else None
+            is_new = self._lives.set_group(JobKey(*key), group, job)
+            self.set_job(JobKey(*key), job)
+            if is_new:
+                self._touch(JobKey(*key))
+
+    def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
+        self._lived(self._lives.set_batch_job(key, job), is_by_job=True)
+        self.set_owner(BatchJob, key, job.metadata if job else None)
+
+    def _lived(self, changed: Mapping[JobKey, bool], *, is_by_job: bool = False) -> None:
+        """Follow changes of rosters. Those of a Job can complete a minimum without any change of a pod."""
+        for key, is_new_stage in changed.items():
+            before = self._jobs.get(key)
+            if is_new_stage and before is not None:
+                self._tallies.pop(key, None)
+                self._settle(key)
+            if is_by_job and before is not None and self._jobs.get(key) is before:
+                self._touch(key)
+                if self._lives.roster(key).awaits_pods:
+                    self._notify(key)
+
+    def _with_siblings(self, pod: Pod, lineage: Lineage, membership: Membership | None) -> Membership | None:
+        """Return the group that the pod's siblings name in place of its owner's, and let them follow the pod."""
+        meta, source = pod.metadata, membership and membership.source
+        names_group = lineage.subject and POD_GROUP_ANNOTATION in meta.annotations and source is GroupSource.USER
+        is_naming = names_group and not (meta.is_deleting or pod.is_finished or self._grouping is Grouping.OFF)
+        own = gang_by_owners(pod, lineage) if is_naming else None
+        self._regroup_siblings(self._siblings.set_naming(pod.key, own, membership), pod.key)
+        return self._siblings.follow(pod.key, membership if source is GroupSource.OWNER else None) or membership
+
+    def _regroup_siblings(self, groups: Iterable[JobKey], but: ObjectKey) -> None:
+        for key in groups:
+            self._regroup(self._pods({*self._members.get(key, ()), *self._siblings.joined.get(key, ())} - {but}))
+
+    def _former_membership(self, pod: Pod) -> Membership | None:
+        return membership_of(pod, self._owners.former_lineage(pod), Grouping.SNAPSHOT)
+
+    def _replacement(self, pod: Pod) -> Replacement:
+        known = self._placements.pods.get(pod.key)
+        is_gone = known is None or known.metadata.uid != pod.metadata.uid
+        member = None if is_gone else self._memberships.get(pod.key)
+        if member is None or member.source is not GroupSource.OWNER:
+            member = self._former_membership(pod)
+        stages, place = (self._lives.described(member.job), member.place) if member else (None, MemberPlace())
+        is_lost = is_gone or pod.metadata.is_deleting or pod.is_finished
+        return replacement_of(pod, self._lives.batch_jobs, stages, place, is_lost=is_lost)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
         exchange(self.groups, key, group)
@@ -245,18 +393,37 @@ class JobIndex:
             self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
-        return lone_job(pod, self._owners.lineage(pod), self.priority_classes if self._has_queues else {})
+        job = lone_job(pod, self._owners.lineage(pod), self.priority_classes if self._has_queues else {})
+        kept = self.kept_queues.of(pod)
+        return replace(job, queue=kept) if kept and kept != job.queue else job
+
+    def _keep_queues(self, keys: Iterable[ObjectKey], before: Lineage) -> None:
+        for pod in filter(None, map(self._placements.pods.get, keys)) if self._has_queues else ():
+            group, queue = self.group_of(pod), lone_job(pod, before, {}).queue
+            if queue != lone_job(pod, self._owners.lineage(pod), {}).queue:
+                self.kept_queues.keep(pod, group.queue if group and group.fault is None else queue)
+
+    def _by_kept_queue(self, pod: Pod, lineage: Lineage, membership: Membership) -> Membership:
+        """Part the pods of a relabelled owner from its new ones."""
+        kept = self.kept_queues.of(pod) if _is_loose(membership) else ""
+        if not kept or kept == lone_job(pod, lineage, {}).queue:
+            return membership
+        return membership._replace(job=group_key(pod.metadata.namespace, membership.owner, kept))
 
     def _join(self, pod: Pod, membership: Membership) -> None:
         key, alone = membership.job, self._lone_job(pod)
         self._touch(key)
         created = alone.created if membership.source is GroupSource.MEMORY else ""
         implied = replace(alone, key=key, uid=membership.owner.uid, created=created)
+        if membership.source is GroupSource.MEMORY and membership.place.gang:
+            implied = replace(implied, has_vital_pod=True)
         if self._members.get(key, {}).get(pod.key) == implied:
             return
         self._leave(pod.key)
         self._memberships[pod.key] = membership
         self._touch_member(pod.key)
+        if is_stand_in(pod):
+            move_member(self._stand_ins, pod.key, None, key)
         self._members.setdefault(key, {})[pod.key] = implied
         counts = self._implied.setdefault(key, Counter())
         counts[implied] += 1
@@ -270,6 +437,8 @@ class JobIndex:
             return
         key = membership.job
         self._touch(key)
+        if pod in self._stand_ins.get(key, ()):
+            move_member(self._stand_ins, pod, key, None)
         implied, counts = self._members[key].pop(pod), self._implied[key]
         counts[implied] -= 1
         if not counts[implied]:
@@ -291,7 +460,7 @@ class JobIndex:
 
     def _counted(self, job: Job, key: ObjectKey) -> CountedMember | None:
         at, pod = self._placements, self._placements.pods.get(key)
-        if pod is None or pod.metadata.is_deleting or key not in self._keys(job):
+        if pod is None or pod.metadata.is_deleting or key not in self._keys(job) or self.is_left_over(pod):
             return None
         if at.is_committed(key):
             return CountedMember(
@@ -327,15 +496,19 @@ class JobIndex:
                 self._settle(key)
 
     def _settle(self, key: JobKey) -> None:
+        self.raised.forget(key)
         before = self._jobs.get(key)
         implied = min(self._implied.get(key, ()), key=_precedence, default=None)
+        if implied is not None and any(one.queue != implied.queue for one in self._implied[key]):
+            kept = filter(None, map(self.kept_queues.of, self._pods(self._members[key])))
+            implied = replace(implied, queue=next(kept, implied.queue))
         sources = (self._memberships[pod].source for pod in self._members.get(key, ()))
         in_memory = implied if all(source is GroupSource.MEMORY for source in sources) else None
         if in_memory and isinstance(group := self.groups.get(key), PodGroup) and group.is_managed:
             # The owner no longer asks for a gang, so nobody keeps this object up to date.
             self._jobs[key] = replace(in_memory, uid=group.metadata.uid)
         elif key in self._described:
-            self._jobs[key] = self._completed(self._described[key], implied or Job(key=key))
+            self._jobs[key] = self._lives.now(self._completed(self._described[key], implied or Job(key=key)))
         elif in_memory:
             self._jobs[key] = in_memory
         else:
@@ -364,6 +537,11 @@ class JobIndex:
         pods = self._pods(self._members.get(key, ()))
         for watcher in self.watchers:
             watcher(pods)
+
+
+def _is_loose(membership: Membership) -> bool:
+    """Whether the pods of the group only share an owner."""
+    return membership.source is GroupSource.MEMORY and not membership.place.gang
 
 
 def _precedence(job: Job) -> tuple[Rank, str, str, str, float]:

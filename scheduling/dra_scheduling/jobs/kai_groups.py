@@ -1,13 +1,27 @@
 """Reads KAI's PodGroups into jobs. The checks are those of KAI's admission webhook."""
 
+import json
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.times import duration_of
+from dra_scheduling.jobs.families.family import GangShape
 from dra_scheduling.jobs.job import ONE_POD, Job, JobKey, MemberGroup, Segments
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, LAST_START_ANNOTATION, PodGroup, PodGroupSpec, SubGroup
+from dra_scheduling.jobs.owner_kinds import family_of, owner_kind
+from dra_scheduling.model.formats import format_problems, json_problem
+from dra_scheduling.model.podgroups import (
+    DEFAULT_QUEUE,
+    LAST_START_ANNOTATION,
+    PodGroup,
+    PodGroupSpec,
+    SubGroup,
+    TopologyConstraint,
+)
+from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION, Description
+from dra_scheduling.wire import InvalidObjectError, read_as
 
 DEEPEST_TREE = 16
 SEGMENTS_ANNOTATION = "dra-scheduler.dev/segments"
@@ -20,7 +34,12 @@ def job_of_group(group: PodGroup) -> Job:
     meta, spec = group.metadata, group.spec
     key = JobKey(meta.namespace, meta.name)
     problem = next(group_problems(spec), None)
-    segments = _SEGMENTS.fullmatch(meta.annotations.get(SEGMENTS_ANNOTATION, ""))
+    if group.is_managed and isinstance(unread := _description(meta.annotations.get(DESCRIPTION_ANNOTATION)), str):
+        problem = f"the annotation {DESCRIPTION_ANNOTATION} cannot be read: {unread}"
+    problem = next((f"{path}: {why}" for path, why in format_problems(meta.annotations)), problem)
+    grace = duration_of(spec.staleness_grace_period)
+    # Such an owner may write the group itself, and older CRDs have no field for the period.
+    is_left_to_owner = grace is None and any(owner_kind(one).ends_broken_gangs for one in meta.owner_references)
     return Job(
         key=key,
         uid=meta.uid,
@@ -28,14 +47,55 @@ def job_of_group(group: PodGroup) -> Job:
         queue=spec.queue or DEFAULT_QUEUE,
         priority_class=spec.priority_class_name,
         preemptibility=spec.preemptibility,
-        root=_tree("", spec, _children(spec)) if problem is None else ONE_POD,
-        segments=Segments(segments[1], int(segments[2]), int(segments[3])) if segments else None,
+        root=tree_of(spec) if problem is None else ONE_POD,
+        segments=_segments(group),
         last_start=meta.annotations.get(LAST_START_ANNOTATION, ""),
         preemption_delay=duration_of(spec.preemption_delay) or 0.0,
-        staleness_grace=duration_of(spec.staleness_grace_period),
+        staleness_grace=-1.0 if is_left_to_owner else grace,
+        may_grow=meta.generation > 1,
         marks_unschedulable=spec.mark_unschedulable is not False,
         fault=None if problem is None else invalid_group(key, problem),
     )
+
+
+def description_of(group: PodGroup) -> Description | None:
+    """Return what the group says of its workload's life; None if it says nothing that can be read."""
+    found = _description(group.metadata.annotations.get(DESCRIPTION_ANNOTATION))
+    return found if isinstance(found, Description) else None
+
+
+def tree_of(spec: PodGroupSpec) -> MemberGroup:
+    """Return the tree of a valid spec."""
+    return _tree("", spec, _children(spec))
+
+
+def spec_of(shape: GangShape, constraint: TopologyConstraint) -> PodGroupSpec:
+    """Return the spec that has a shape; the constraint applies unless the shape has its own."""
+    direct = sum(not one.parent for one in shape.subgroups)
+    return PodGroupSpec(
+        min_member=None if direct else shape.minimum,
+        min_sub_group=(shape.minimum or direct) if direct else None,
+        sub_groups=shape.subgroups,
+        topology_constraint=shape.constraint if shape.constraint.is_set else constraint,
+    )
+
+
+def _segments(group: PodGroup) -> Segments | None:
+    if written := _SEGMENTS.fullmatch(group.metadata.annotations.get(SEGMENTS_ANNOTATION, "")):
+        return Segments(written[1], int(written[2]), int(written[3]))
+    owners = () if group.is_managed else group.metadata.owner_references[:1]
+    return next((family_of(one).segments_of_kai(group.spec) for one in owners), None)
+
+
+@lru_cache(maxsize=256)
+def _description(text: str | None) -> Description | str | None:
+    """Return the description in an annotation, or what is wrong with it."""
+    try:
+        return None if text is None else json_problem(text) or read_as(Description, json.loads(text))
+    except InvalidObjectError as error:
+        return f"{error.path}: {error.problem}"
+    except (ValueError, RecursionError):
+        return "expected JSON"
 
 
 def invalid_group(key: JobKey, problem: str) -> Refusal:

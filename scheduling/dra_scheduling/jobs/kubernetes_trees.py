@@ -1,6 +1,8 @@
 """Joins Kubernetes' groups into jobs: a tree of CompositePodGroups is one job, and its PodGroups are the leaves."""
 
+from bisect import bisect_left, insort
 from collections.abc import Collection, Iterator
+from itertools import filterfalse
 
 from msgspec.structs import replace
 
@@ -33,7 +35,11 @@ class KubernetesTrees:
     def __init__(self) -> None:
         self._groups: dict[JobKey, KubernetesGroup] = {}
         self._alone: dict[JobKey, Job] = {}
-        self._children: dict[JobKey, set[JobKey]] = {}
+        # A tree is built again for each group that joins it, so that must take little more than copying a list.
+        self._children: dict[JobKey, list[JobKey]] = {}
+        """Sorted."""
+        self._leaves: dict[JobKey, MemberGroup] = {}
+        """The PodGroups that are valid, as subgroups."""
         self._workloads: dict[ObjectKey, OwnerTerms] = {}
         self._made_from: dict[ObjectKey, set[JobKey]] = {}
         self._named: dict[ObjectKey, JobKey] = {}
@@ -92,11 +98,14 @@ class KubernetesTrees:
     def set_group(self, key: JobKey, group: KubernetesGroup | None) -> bool:
         """Take over a group, or with None forget it; return whether more than its status has changed."""
         before, job = exchange(self._groups, key, group), self._alone.pop(key, None)
-        move_member(self._children, key, _parent(before), _parent(group))
+        self._move(key, _parent(before), _parent(group))
+        self._leaves.pop(key, None)
         move_member(self._made_from, key, _workload(before) if before else None, _workload(group) if group else None)
         if group is None:
             return before is not None
         self._alone[key] = job_of_kubernetes_group(group, self._workloads.get(_workload(group), NO_TERMS))
+        if key.kind == KUBERNETES_GROUP and self._alone[key].fault is None:
+            self._leaves[key] = replace(self._alone[key].root, name=key.name)
         return before is None or (before.spec, job) != (group.spec, self._alone[key])
 
     def set_workload(self, key: ObjectKey, meta: ObjectMeta | None) -> list[JobKey]:
@@ -104,18 +113,26 @@ class KubernetesTrees:
         exchange(self._workloads, key, None if meta is None else OwnerTerms.of(meta))
         return [one for one in sorted(self._made_from.get(key, ())) if self.set_group(one, self._groups[one])]
 
+    def _move(self, key: JobKey, before: JobKey | None, parent: JobKey | None) -> None:
+        if before is not None and before != parent:
+            del self._children[before][bisect_left(self._children[before], key)]
+            if not self._children[before]:
+                del self._children[before]
+        if parent is not None and before != parent:
+            insort(self._children.setdefault(parent, []), key)
+
     def _faults(self, root: JobKey, key: JobKey, level: int) -> Iterator[Refusal]:
         if level > MOST_LEVELS:
             yield invalid_group(root, f"its groups form a cycle or more than {MOST_LEVELS} levels")
         elif fault := self._alone[key].fault:
             yield fault
         else:
-            for child in sorted(self._children.get(key, ())):
+            children = self._children.get(key, ())
+            for child in children if level == MOST_LEVELS else filterfalse(self._leaves.__contains__, children):
                 yield from self._faults(root, child, level + 1)
 
     def _tree(self, key: JobKey, name: str) -> MemberGroup:
-        children = sorted(self._children.get(key, ()))
-        below = (self._tree(one, INNER + one.name if one.kind == COMPOSITE_GROUP else one.name) for one in children)
+        below = [self._leaves.get(one) or self._tree(one, INNER + one.name) for one in self._children.get(key, ())]
         return replace(self._alone[key].root, name=name, children=tuple(below))
 
 

@@ -1,7 +1,7 @@
 """Counts of a job's members, kept between questions so that one more pod of a large gang costs as much as any pod."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count, exchange
@@ -22,7 +22,10 @@ class CountedMember(NamedTuple):
 class MemberTally:
     """Touched members are read again before the next question. A rollback touches them too, so it needs no inverse."""
 
-    __slots__ = ("_members", "being_bound", "bound", "counts", "followers", "job", "nodes", "touched", "victims")
+    __slots__ = (
+        "_gone", "_members", "being_bound", "bound", "bound_by_leaf", "counts", "followers", "job", "nodes", "touched",
+        "victims",
+    )  # fmt: skip
 
     def __init__(self, job: Job, members: Iterable[ObjectKey]) -> None:
         self.job, self.touched = job, set(members)
@@ -30,12 +33,28 @@ class MemberTally:
         self.nodes: dict[str, dict[str, int]] = {}
         """By leaf and node, the number of placed members."""
         self.bound = 0
+        self.bound_by_leaf: dict[str, int] = {}
         self.being_bound: dict[str, int] = {}
         """The keys are the names of the placed members that are not bound yet, but for the followers."""
         self.followers = Counter[str]()
         """By leaf, the surplus that waits for the minimum to be bound."""
         self.victims = Counter[str]()
         self._members: dict[ObjectKey, CountedMember] = {}
+        self._gone: dict[str, int] = {}
+
+    def counts_for(self, job: Job) -> bool:
+        """Whether the members are in the same leaves of that job."""
+        own = self.job
+        has_leaves = bool(own.root.children) == bool(job.root.children)
+        return has_leaves and own.segments == job.segments and own.replicated == job.replicated
+
+    def set_gone(self, gone: Mapping[str, int]) -> None:
+        """Count, by subgroup, the members that have completed and whose pods no longer exist."""
+        if self._gone != gone:
+            for counts, sign in ((self._gone, -1), (gone, 1)):
+                for subgroup, count in counts.items():
+                    add_count(self.counts, self.job.leaf_at(subgroup, 0, ""), sign * count)
+            self._gone = dict(gone)
 
     def refresh(self, read: Callable[[Job, ObjectKey], CountedMember | None]) -> None:
         """Read the touched members again."""
@@ -55,6 +74,7 @@ class MemberTally:
             add_count(self.nodes.setdefault(member.leaf, {}), member.node, step)
             if member.is_bound:
                 self.bound += step
+                add_count(self.bound_by_leaf, member.leaf, step)
             elif member.follows:
                 add_count(self.followers, member.leaf, step)
             else:

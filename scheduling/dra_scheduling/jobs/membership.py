@@ -6,29 +6,37 @@ from enum import Enum, auto
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
-from dra_scheduling.jobs import owner_kinds as kinds
+from dra_scheduling.jobs.families.family import MemberPlace, subgroup_name
+from dra_scheduling.jobs.families.leader_worker_set import LEADER, WORKERS
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job, JobKey
 from dra_scheduling.jobs.owner_index import Lineage
-from dra_scheduling.jobs.owner_kinds import GROVE_GANG, GroupedBy
+from dra_scheduling.jobs.owner_kinds import GroupedBy, family_of, is_vital, labelled_family, owner_kind
 from dra_scheduling.jobs.owner_terms import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
 from dra_scheduling.model.podgroups import (
     DEFAULT_QUEUE,
     POD_GROUP_ANNOTATION,
+    QUEUE_LABEL,
     SUBGROUP_LABEL,
     TASK_PRIORITY_LABEL,
+    PodGroup,
     PriorityClass,
 )
-from dra_scheduling.model.pods import Pod, Rank
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
+
+__all__ = [
+    "GROUP_PREFIX", "LAST_TASK", "LEADER", "LONGEST_OWNER_NAME", "NOT_CREATED", "WORKERS", "GroupSource", "Grouping",
+    "Membership", "class_name", "gang_by_owners", "group_key", "has_completed", "is_relay", "lone_job", "member_rank",
+    "membership_of", "missing_group", "queue_relay", "relay_key", "subgroup_name", "task_order",
+]  # fmt: skip
 
 LONGEST_OWNER_NAME = 200
 """This leaves room for a UID and an index within the 253 characters of a name."""
-LEADER, WORKERS = "leader", "workers"
+GROUP_PREFIX = "pg-"
 NOT_CREATED = "PodGroupNotCreated"
 LAST_TASK = 10**18
 _TASK_PRIORITY = re.compile(r"[0-9]{1,17}")
-_NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
 
 
 class Grouping(Enum):
@@ -62,6 +70,8 @@ class Membership(NamedTuple):
     owner: OwnerReference = OwnerReference()
     subgroup: str = ""
     replica: int = 0
+    place: MemberPlace = MemberPlace()
+    """What the family of its workload says of it."""
 
 
 def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership | None:
@@ -73,19 +83,37 @@ def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership 
     if lineage.subject is not None and grouping is not Grouping.OFF and terms.skip != "true":
         if lineage.unseen is not None and grouping is Grouping.WATCHED and not pod.spec.node_name:
             return Membership(group_key(meta.namespace, lineage.unseen), GroupSource.UNSEEN_OWNER, lineage.unseen)
-        if lineage.kind.grouped_by is GroupedBy.SPEC or terms.asks_for_gang or kinds.POD_GANG in meta.labels:
-            return _in_gang(pod, lineage.subject)
+        if (found := _in_gang(meta, lineage.subject, lineage, terms)) is not None:
+            return found
     if name := pod.spec.scheduling_group.pod_group_name:
         return Membership(JobKey(meta.namespace, name, KUBERNETES_GROUP))
     return None if terms.skip == "true" else _without_gang(pod, lineage, terms)
 
 
+def gang_by_owners(pod: Pod, lineage: Lineage) -> Membership | None:
+    """Return the gang that the pod's owners put it in, whatever group it names."""
+    if lineage.subject is None:
+        return None
+    terms = lineage.terms.over(OwnerTerms.of(pod.metadata))
+    return None if terms.skip == "true" else _in_gang(pod.metadata, lineage.subject, lineage, terms)
+
+
+def has_completed(pod: Pod) -> bool:
+    """Whether the pod has done its work.
+
+    One that exits with 0 when it is deleted has the phase Succeeded, too. So has a server whose node shuts down.
+    """
+    if pod.status.phase != "Succeeded" or pod.metadata.is_deleting:
+        return False
+    was_stopped = any(one.type == DISRUPTION_TARGET and one.status == "True" for one in pod.status.conditions)
+    return not (was_stopped and pod.spec.restart_policy == "Always")
+
+
 def task_order(pod: Pod) -> int:
-    """Return a sort key within a job: Kubeflow's master or launcher, then the highest task priority, then the rest."""
-    labels = pod.metadata.labels
-    if labels.get(kinds.JOB_ROLE) in {"master", "launcher"}:
+    """Return a sort key within a job: a vital pod, then the highest task priority, then the rest."""
+    if is_vital(pod):
         return -LAST_TASK
-    written = labels.get(TASK_PRIORITY_LABEL)
+    written = pod.metadata.labels.get(TASK_PRIORITY_LABEL)
     return -int(written) if written and _TASK_PRIORITY.fullmatch(written) else LAST_TASK
 
 
@@ -96,8 +124,8 @@ def member_rank(pod: Pod) -> tuple[int, Rank]:
 
 def group_key(namespace: str, owner: OwnerReference, suffix: str = "") -> JobKey:
     """Return the key of an owner's group. The name is KAI's."""
-    parts = ("pg", owner.name[:LONGEST_OWNER_NAME].rstrip("."), owner.uid, suffix)
-    return JobKey(namespace, "-".join(filter(None, parts)))
+    parts = (owner.name[:LONGEST_OWNER_NAME].rstrip("."), owner.uid, suffix)
+    return JobKey(namespace, GROUP_PREFIX + "-".join(filter(None, parts)))
 
 
 def relay_key(namespace: str, owner: OwnerReference) -> JobKey:
@@ -110,38 +138,38 @@ def is_relay(group: ObjectMeta) -> bool:
     return any(group.name == relay_key(group.namespace, one).name for one in group.owner_references[:1])
 
 
-def subgroup_name(text: str) -> str:
-    """Return the name of a role or replica type as a subgroup may be called."""
-    return _NOT_IN_NAMES.sub("-", text.lower()).strip("-")
+def queue_relay(group: PodGroup | None) -> ObjectMeta | None:
+    """Return a relay of the group's queue, if its owner has pods that are not in the gang."""
+    owners = () if group is None else group.metadata.owner_references[:1]
+    if group is None or not (
+        group.is_managed and group.spec.queue and owners and owner_kind(owners[0]).has_helper_pods
+    ):
+        return None
+    return ObjectMeta(labels={QUEUE_LABEL: group.spec.queue}, owner_references=owners)
 
 
-def _in_gang(pod: Pod, owner: OwnerReference) -> Membership:
-    labels, suffix, replica = pod.metadata.labels, "", ""
-    if kinds.POD_GANG in labels:
-        owner = OwnerReference(f"{GROVE_GANG.group}/{GROVE_GANG.versions[0]}", GROVE_GANG.kind, labels[kinds.POD_GANG])
-    match owner.kind:
-        case "PodGang":
-            leaf = labels.get(kinds.POD_CLIQUE, "")
-        case "JobSet":
-            leaf = f"{labels.get(kinds.REPLICATED_JOB)}-replica-{labels.get(kinds.JOB_INDEX)}"
-        case "RayCluster":
-            leaf = labels.get(kinds.RAY_GROUP, "")
-        case "LeaderWorkerSet":
-            suffix, replica = f"group-{labels.get(kinds.LWS_GROUP, 0)}", labels.get(kinds.LWS_WORKER, "")
-            leaf = LEADER if replica == "0" else WORKERS
-        case _:
-            leaf, replica = labels.get(kinds.REPLICA_TYPE, ""), labels.get(kinds.REPLICA_INDEX, "")
-    key = group_key(pod.metadata.namespace, owner, suffix)
-    return Membership(key, GroupSource.OWNER, owner, subgroup_name(leaf), int(replica) if replica.isdecimal() else 0)
+def _in_gang(meta: ObjectMeta, owner: OwnerReference, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
+    family = labelled_family(meta)
+    named = None if family is None else family.gang_owner(meta)
+    is_by_spec = lineage.kind.grouped_by is GroupedBy.SPEC
+    if not (named or is_by_spec or terms.asks_for_gang):
+        return None
+    if family is None or (is_by_spec and not named):
+        family = family_of(owner)
+    place, owner = family.place(meta, terms), named or owner
+    if place is None:
+        return None
+    key = group_key(meta.namespace, owner, place.gang)
+    return Membership(key, GroupSource.OWNER, owner, place.subgroup, place.ordinal, place)
 
 
 def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
     owner, meta = lineage.subject, pod.metadata
+    if (family := labelled_family(meta)) is not None and (application := family.application(pod, terms)):
+        return Membership(JobKey(meta.namespace, application), GroupSource.MEMORY, place=MemberPlace(gang=application))
     # Such a group only orders turns and victims within a queue. Pods that name no queue stay as cheap as they were.
     if not terms.queue:
         return None
-    if application := meta.labels.get(kinds.SPARK_APPLICATION):
-        return Membership(JobKey(meta.namespace, application), GroupSource.MEMORY)
     if owner is not None and lineage.kind.grouped_by is GroupedBy.OWNER:
         return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
     return None

@@ -1,18 +1,17 @@
-"""Follows controller references through Kubernetes' own workload kinds, of which only metadata is read.
+"""Follows controller references through Kubernetes' own workload kinds, of which metadata and replicas are read.
 
 The scheduler watches no custom kind. What it knows of such an owner comes from a relay: a PodGroup without members, on
 which the role `podgroups` repeats the owner's labels.
 """
 
+from collections.abc import Callable, Iterable
 from typing import NamedTuple
 
 import msgspec
 
 from dra_scheduling.jobs.owner_kinds import (
     DEPLOYMENT,
-    KNATIVE_SERVICE,
-    KNATIVE_SERVICE_LABEL,
-    LWS_NAME,
+    FAMILIES,
     TRAIN,
     UNKNOWN_OWNER,
     GroupedBy,
@@ -20,6 +19,7 @@ from dra_scheduling.jobs.owner_kinds import (
     default_class,
     group_and_kind,
     owner_kind,
+    parent_of,
 )
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
@@ -65,6 +65,7 @@ class _Owner(NamedTuple):
     uid: str
     parent: OwnerReference | None
     terms: OwnerTerms
+    replicas: int | None = None
 
 
 class _Family(msgspec.Struct):
@@ -80,7 +81,9 @@ class _Family(msgspec.Struct):
 class OwnerIndex:
     """Owners, and the pods below each. Objects may arrive in any order."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_edit: Callable[[Iterable[ObjectKey], Lineage], object] = lambda _pods, _before: None) -> None:
+        """`on_edit` gets the pods whose lineage an edit or a deletion has changed, and the lineage before."""
+        self._on_edit = on_edit
         self._owners: dict[OwnerKey, _Owner] = {}
         self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
         """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
@@ -96,6 +99,13 @@ class OwnerIndex:
             return NO_LINEAGE
         family = self._families.get((pod.metadata.namespace, controller))
         return self._walk(pod.metadata.namespace, controller)[0] if family is None else family.lineage
+
+    def former_lineage(self, pod: Pod) -> Lineage:
+        """Return the lineage of a pod whose controller may have been deleted."""
+        lineage = self.lineage(pod)
+        above = filter(None, (family.above_controller(pod.metadata) for family in FAMILIES))
+        owner = None if lineage.unseen is None else next(above, None)
+        return lineage if owner is None else self._walk(pod.metadata.namespace, owner)[0]
 
     def apply_pod(self, pod: Pod) -> Lineage:
         """Note the pod's controller, and return its lineage."""
@@ -124,19 +134,31 @@ class OwnerIndex:
                 self._unlink(family)
                 del self._families[key.namespace, family.controller]
 
-    def set_owner(self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
+    def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
+        """Return the pod's topmost owner and its replicas, if it has any. A lower one shrinks in a rolling update."""
+        top = self.lineage(pod).top
+        if top is None:
+            return None
+        key = OwnerKey(*group_and_kind(top), pod.metadata.namespace, top.name)
+        owner = self._owners.get(key)
+        return None if owner is None or owner.replicas is None else (key, owner.replicas)
+
+    def set_owner(
+        self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
+    ) -> list[ObjectKey]:
         """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
         name = OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key)
+        was_known = name in self._owners
         if meta is None:
             self._owners.pop(name, None)
         else:
-            self._owners[name] = _Owner(meta.uid, _parent(meta), OwnerTerms.of(meta))
-        return self._retrace(name)
+            self._owners[name] = _Owner(meta.uid, parent_of(meta), OwnerTerms.of(meta), replicas)
+        return self._retrace(name, was_known=was_known)
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
         """Take over the metadata of a relay, or with None forget it; return the pods whose lineage has changed."""
-        names = set()
-        if key in self._relayed:
+        names, was_known = set(), key in self._relayed
+        if was_known:
             name, uid = self._relayed.pop(key)
             names.add(name)
             del self._relays[name][uid]
@@ -148,9 +170,9 @@ class OwnerIndex:
             names.add(name)
             self._relayed[key] = name, owner.uid
             self._relays.setdefault(name, {})[owner.uid] = _Owner(owner.uid, None, OwnerTerms.of(meta))
-        return [pod for one in sorted(names) for pod in self._retrace(one)]
+        return [pod for one in sorted(names) for pod in self._retrace(one, was_known=was_known)]
 
-    def _retrace(self, name: OwnerKey) -> list[ObjectKey]:
+    def _retrace(self, name: OwnerKey, *, was_known: bool) -> list[ObjectKey]:
         changed: list[ObjectKey] = []
         for controller in tuple(self._readers.get(name, ())):
             family = self._families[name.namespace, controller]
@@ -158,6 +180,9 @@ class OwnerIndex:
             self._trace(family)
             if family.lineage != before:
                 changed += family.pods
+                # An owner that is seen late only completes the picture.
+                if was_known:
+                    self._on_edit(family.pods, before)
         return sorted(changed)
 
     def _trace(self, family: _Family) -> None:
@@ -198,17 +223,6 @@ class OwnerIndex:
             top=owners[-1],
         )
         return lineage, frozenset(chain)
-
-
-def _parent(meta: ObjectMeta) -> OwnerReference | None:
-    parent = meta.controller
-    # The workers of a LeaderWorkerSet belong to their leader pod, whose StatefulSet is named after the set.
-    if parent is not None and parent.kind == "Pod" and LWS_NAME in meta.labels:
-        return OwnerReference("apps/v1", "StatefulSet", meta.labels[LWS_NAME])
-    # This saves the watches of Knative's Revisions and Configurations.
-    if parent is not None and parent.kind == "Revision" and KNATIVE_SERVICE_LABEL in meta.labels:
-        return OwnerReference(parent.api_version, KNATIVE_SERVICE.kind, meta.labels[KNATIVE_SERVICE_LABEL])
-    return parent
 
 
 def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:

@@ -1,91 +1,42 @@
-"""The table of owner kinds: how their pods are grouped. Minimums are in `grouping/gang_shapes`."""
+"""The table of owner kinds, and the family that knows each."""
 
 from collections.abc import Iterable, Mapping
-from enum import Enum, auto
 
-import msgspec
+from dra_scheduling.jobs.families.argo import Argo
+from dra_scheduling.jobs.families.built_in import DEPLOYMENT, BuiltIn
+from dra_scheduling.jobs.families.family import BUILD, INFERENCE, TRAIN, GroupedBy, OwnerKind, WorkloadFamily
+from dra_scheduling.jobs.families.grove import GROVE_GANG, POD_CLIQUE, POD_GANG, Grove
+from dra_scheduling.jobs.families.jobset import JOB_INDEX, REPLICATED_JOB, JobSets
+from dra_scheduling.jobs.families.kubeflow import JOB_ROLE, REPLICA_INDEX, REPLICA_TYPE, Kubeflow
+from dra_scheduling.jobs.families.leader_worker_set import LWS_GROUP, LWS_NAME, LWS_WORKER, LeaderWorkerSets
+from dra_scheduling.jobs.families.ray import RAY_GROUP, Ray
+from dra_scheduling.jobs.families.serving import KNATIVE_SERVICE, KNATIVE_SERVICE_LABEL, Serving
+from dra_scheduling.jobs.families.spark import SPARK_APPLICATION, Spark
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.pods import Pod
 
-from dra_scheduling.model.base import OwnerReference
+__all__ = [
+    "BUILD", "DEPLOYMENT", "FAMILIES", "FURTHER_KIND", "GROVE_GANG", "INFERENCE", "JOB_INDEX", "JOB_ROLE",
+    "KNATIVE_SERVICE", "KNATIVE_SERVICE_LABEL", "LWS_GROUP", "LWS_NAME", "LWS_WORKER", "OWNER_KINDS", "POD_CLIQUE",
+    "POD_GANG", "RAY_GROUP", "REPLICATED_JOB", "REPLICA_INDEX", "REPLICA_TYPE", "SPARK_APPLICATION", "TRAIN",
+    "UNKNOWN_OWNER", "WATCHED_OWNERS", "GroupedBy", "OwnerKind", "default_class", "family_of", "group_and_kind",
+    "is_vital", "labelled_family", "owner_kind", "parent_of", "watched_owners",
+]  # fmt: skip
 
-TRAIN, BUILD, INFERENCE = "train", "build", "inference"
-REPLICA_TYPE, REPLICA_INDEX = "training.kubeflow.org/replica-type", "training.kubeflow.org/replica-index"
-JOB_ROLE = "training.kubeflow.org/job-role"
-REPLICATED_JOB, JOB_INDEX = "jobset.sigs.k8s.io/replicatedjob-name", "jobset.sigs.k8s.io/job-index"
-LWS_NAME = "leaderworkerset.sigs.k8s.io/name"
-LWS_GROUP, LWS_WORKER = "leaderworkerset.sigs.k8s.io/group-index", "leaderworkerset.sigs.k8s.io/worker-index"
-RAY_GROUP = "ray.io/group"
-POD_GANG, POD_CLIQUE = "grove.io/podgang", "grove.io/podclique"
-KNATIVE_SERVICE_LABEL = "serving.knative.dev/service"
-SPARK_APPLICATION = "spark-app-selector"
-
-
-class GroupedBy(Enum):
-    """What a job is, for the pods of one kind of owner."""
-
-    POD = auto()
-    """Each pod, unless an annotation asks for a gang."""
-    OWNER = auto()
-    """All pods of the owner, with a minimum of 1 unless an annotation asks for a gang."""
-    SPEC = auto()
-    """A gang that the owner's spec describes. Its pods wait for the PodGroup."""
-
-
-class OwnerKind(msgspec.Struct, frozen=True):
-    """One kind of owner. The role `podgroups` watches those with a `plural`, in the first version that is served."""
-
-    group: str
-    kind: str
-    grouped_by: GroupedBy = GroupedBy.OWNER
-    plural: str = ""
-    versions: tuple[str, ...] = ("v1",)
-    priority_class: str = TRAIN
-    is_relayed: bool = False
-    """Whether the role relays its labels to the scheduler, because its controller does not copy them to the pods."""
-
-
+FAMILIES = (BuiltIn(), JobSets(), LeaderWorkerSets(), Ray(), Kubeflow(), Spark(), Argo(), Serving(), Grove())
+OWNER_KINDS = tuple(kind for family in FAMILIES for kind in family.kinds)
 UNKNOWN_OWNER = OwnerKind("", "")
-DEPLOYMENT = OwnerKind("apps", "Deployment", GroupedBy.POD, priority_class=INFERENCE)
-GROVE_GANG = OwnerKind("scheduler.grove.io", "PodGang", GroupedBy.SPEC, "podgangs", ("v1alpha1",))
-KNATIVE_SERVICE = OwnerKind(
-    "serving.knative.dev", "Service", GroupedBy.POD, "services", ("v1",), INFERENCE, is_relayed=True
-)
-OWNER_KINDS = (
-    DEPLOYMENT,
-    OwnerKind("apps", "DaemonSet", GroupedBy.POD),
-    OwnerKind("", "Node", GroupedBy.POD),
-    OwnerKind("jobset.x-k8s.io", "JobSet", GroupedBy.SPEC, "jobsets", ("v1alpha2",)),
-    OwnerKind("trainer.kubeflow.org", "TrainJob", GroupedBy.OWNER, "trainjobs", ("v1alpha1",)),
-    OwnerKind("leaderworkerset.x-k8s.io", "LeaderWorkerSet", GroupedBy.SPEC, "leaderworkersets"),
-    OwnerKind("ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters"),
-    OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True),
-    OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
-    OwnerKind("kubeflow.org", "PyTorchJob", GroupedBy.SPEC, "pytorchjobs"),
-    OwnerKind("kubeflow.org", "MPIJob", GroupedBy.SPEC, "mpijobs", ("v2beta1", "v1")),
-    OwnerKind("kubeflow.org", "TFJob", GroupedBy.SPEC, "tfjobs"),
-    OwnerKind("kubeflow.org", "XGBoostJob", GroupedBy.SPEC, "xgboostjobs"),
-    OwnerKind("kubeflow.org", "JAXJob", GroupedBy.SPEC, "jaxjobs"),
-    OwnerKind("kubeflow.org", "Notebook", priority_class=BUILD),
-    OwnerKind("argoproj.io", "Workflow", GroupedBy.POD, "workflows", ("v1alpha1",), is_relayed=True),
-    OwnerKind("serving.knative.dev", "Revision", GroupedBy.POD, priority_class=INFERENCE),
-    KNATIVE_SERVICE,
-    OwnerKind("serving.kserve.io", "InferenceService", GroupedBy.POD, priority_class=INFERENCE),
-    OwnerKind(
-        "serving.kserve.io",
-        "LLMInferenceService",
-        GroupedBy.POD,
-        "llminferenceservices",
-        ("v1alpha2", "v1alpha1"),
-        INFERENCE,
-        is_relayed=True,
-    ),
-    OwnerKind("grove.io", "PodCliqueSet", GroupedBy.OWNER, "podcliquesets", ("v1alpha1",)),
-    GROVE_GANG,
-)
-"""Job, CronJob, ReplicaSet and StatefulSet need no entry: they are grouped like an unknown kind."""
 WATCHED_OWNERS = tuple(one for one in OWNER_KINDS if one.plural)
 FURTHER_KIND = r"^[A-Za-z0-9]+=[a-z0-9-]+(\.[a-z0-9-]+)+/[a-z0-9]+/[a-z0-9-]+$"
 """Kind=group/version/plural, of a custom kind."""
 _BY_NAME: Mapping[tuple[str, str], OwnerKind] = {(one.group, one.kind): one for one in OWNER_KINDS}
+_FAMILY_OF: Mapping[tuple[str, str], WorkloadFamily] = {
+    (one.group, one.kind): all_ for all_ in FAMILIES for one in all_.kinds
+}
+_UNKNOWN_FAMILY = WorkloadFamily()
+_LABELLED = tuple((one.label, one) for one in FAMILIES if one.label)
+_VITAL = tuple(entry for one in FAMILIES for entry in one.vital.items())
+_VITAL_LABELS = frozenset(label for label, _ in _VITAL)
 
 
 def group_and_kind(owner: OwnerReference) -> tuple[str, str]:
@@ -96,6 +47,33 @@ def group_and_kind(owner: OwnerReference) -> tuple[str, str]:
 def owner_kind(owner: OwnerReference) -> OwnerKind:
     """Return the entry for an owner, `UNKNOWN_OWNER` if there is none."""
     return _BY_NAME.get(group_and_kind(owner), UNKNOWN_OWNER)
+
+
+def family_of(owner: OwnerReference) -> WorkloadFamily:
+    """Return the family of an owner; for an unknown kind, one that knows nothing."""
+    return _FAMILY_OF.get(group_and_kind(owner), _UNKNOWN_FAMILY)
+
+
+def labelled_family(meta: ObjectMeta) -> WorkloadFamily | None:
+    """Return the family that a pod belongs to by a label, whoever owns it."""
+    for label, family in _LABELLED:
+        if label in meta.labels:
+            return family
+    return None
+
+
+def is_vital(pod: Pod) -> bool:
+    """Whether the pod's workload cannot lose it: a driver, a head or a launcher."""
+    labels = pod.metadata.labels
+    return not _VITAL_LABELS.isdisjoint(labels) and any(labels.get(label) in values for label, values in _VITAL)
+
+
+def parent_of(meta: ObjectMeta) -> OwnerReference | None:
+    """Return the owner that is next in the lineage of an object."""
+    owner = meta.controller
+    if owner is None:
+        return None
+    return next(filter(None, (family.parent(meta) for family in FAMILIES)), owner)
 
 
 def watched_owners(further: Iterable[str]) -> tuple[OwnerKind, ...]:

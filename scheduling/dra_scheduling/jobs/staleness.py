@@ -1,11 +1,15 @@
-"""Finds the pods that run in vain because their gang, or their subgroup, is below its minimum."""
+"""Finds the pods that run in vain: their gang or subgroup was whole, lost a member, and awaits no replacement."""
 
 import math
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, MemberGroup
-from dra_scheduling.jobs.job_index import JobIndex, has_completed
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.reached_minimums import ReachedMinimums, reached_minimums, running_members
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.pods import Pod
 
 DEFAULT_GRACE = 60.0
@@ -19,19 +23,91 @@ def grace_of(job: Job, default: float = DEFAULT_GRACE) -> float:
     return math.inf if seconds < 0 else seconds
 
 
-def stale_parts(jobs: JobIndex, job: Job, running: Sequence[Pod]) -> dict[str, list[Pod]]:
-    """Return the running pods of the topmost groups below their minimum, by subgroup; the whole gang has no name.
-
-    A gang of which a member has completed is winding down, and has no stale parts.
-    """
-    if not running or job.fault is not None or any(map(has_completed, jobs.members(job))):
+def stale_parts(
+    jobs: JobIndex, job: Job, running: Sequence[Pod], reached: ReachedMinimums | None = None
+) -> dict[str, list[Pod]]:
+    """Return the running pods of the topmost groups below what they had `reached`, by name; the gang has none."""
+    reached = reached or reached_minimums(jobs, job, None)
+    if reached is None or job.fault is not None:
         return {}
     by_leaf: dict[str, list[Pod]] = {}
     for pod in running:
         by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
-    parts = _below_minimum(job.root, {leaf: len(pods) for leaf, pods in by_leaf.items()})
+    counts = {leaf: len(pods) for leaf, pods in by_leaf.items()}
+    below = {part.name for part in _below_minimum(reached.applied_to(job.root, job.replicated), counts)}
+    parts = (part for part in job.root.walk() if part.name in below) if below else ()
     found = {part.name: [pod for leaf in part.leaves() for pod in by_leaf.get(leaf.name, ())] for part in parts}
     return {name: pods for name, pods in found.items() if pods}
+
+
+class Losses:
+    """The parts of a gang that have lost a member, and why the clock of some does not run.
+
+    Only a Binding makes a part whole: a member whose binds fail again and again must not restart the clock.
+    """
+
+    def __init__(self, jobs: JobIndex, job: Job, reached: ReachedMinimums) -> None:
+        self._jobs, self._job, self._reached = jobs, job, reached
+        self._bound = running_members(jobs, job)
+        self.parts = stale_parts(jobs, job, self._bound, reached)
+        self._members = [pod for pod in jobs.members(job) if not is_stand_in(pod)] if self.parts else []
+
+    def completed_by(self, pods: Iterable[Pod]) -> set[str]:
+        """Return the parts that would be whole with these further members."""
+        return self.parts.keys() - stale_parts(self._jobs, self._job, [*self._bound, *pods], self._reached).keys()
+
+    def terminating(self, now: float) -> list[Pod]:
+        """Return the members that are within their grace period. A replacement may need their name or devices."""
+        running = (pod for pod in self._members if pod.spec.node_name and not pod.is_finished)
+        return [
+            pod for pod in running if pod.metadata.is_deleting and seconds_of(pod.metadata.deletion_timestamp) > now
+        ]
+
+    def being_replaced(self, now: float, stale: Container[str]) -> set[str]:
+        """Return the parts whose members are only just leaving. Those that are `stale` already have no update."""
+        leaving = self.terminating(now)
+        if not leaving:
+            return set()
+        # A rolling update may hold back all new pods until the last old one is gone.
+        updated = {self._jobs.leaf_of(self._job, pod) for pod in leaving if self._jobs.is_replaced(pod)}
+        groups = (one for one in self._job.root.walk() if one.name in self.parts and one.name not in stale)
+        in_update = {one.name for one in groups if any(leaf.name in updated for leaf in one.leaves())}
+        return in_update | self.completed_by(leaving)
+
+    def held_back(self) -> set[str]:
+        """Return the parts whose replacements are gated, or are not created yet because their owner backs off."""
+        alive = (pod for pod in self._members if not pod.is_finished and not pod.metadata.is_deleting)
+        pending = [pod for pod in alive if not pod.spec.node_name]
+        short = self.parts.keys() - self.completed_by(pod for pod in pending if not pod.spec.scheduling_gates)
+        backs_off = any(map(self._jobs.replacement_seconds, self._members))
+        return short if backs_off or not short else short & self.completed_by(pending)
+
+
+def stale_condition(jobs: JobIndex, job: Job, reached: ReachedMinimums) -> Condition | None:
+    """Return the condition of a gang while the grace period of one of its parts runs."""
+    losses = Losses(jobs, job, reached)
+    if not losses.parts or jobs.tally(job).victims:
+        return None
+    awaited = losses.being_replaced(-math.inf, noted_since(jobs, job)) | losses.held_back()
+    awaited |= losses.completed_by(pod for pod in jobs.placed(job) if not pod.spec.node_name)
+    for part, pods in losses.parts.items():
+        if part not in awaited:
+            reason = SUBGROUP_BELOW_MINIMUM if part else BELOW_MINIMUM
+            return Condition(STALE, "True", reason, stale_message(jobs, job, part, pods))
+    return None
+
+
+def noted_since(jobs: JobIndex, job: Job) -> dict[str, float]:
+    """Return the part that the condition of the job's PodGroup calls stale, with the start of its grace period."""
+    group = jobs.groups.get(job.key)
+    noted = None if group is None else condition_of(group.status.conditions, STALE)
+    since = 0.0 if noted is None else seconds_of(noted.last_transition_time)
+    return {part_of(noted): since} if noted is not None and noted.is_true and since else {}
+
+
+def part_of(stale: Condition) -> str:
+    """Return the part that a condition `Stale` is about."""
+    return "" if stale.reason == BELOW_MINIMUM else stale.message.removeprefix("subgroup ").partition(" of ")[0]
 
 
 def progress(jobs: JobIndex, job: Job, part: str, pods: Sequence[Pod]) -> str:

@@ -2,6 +2,7 @@
 
 from msgspec import field
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, Toleration
@@ -238,3 +239,6 @@ class ResourceClaimTemplate(Value, frozen=True):
 
     metadata: ObjectMeta
     spec: ResourceClaimTemplateSpec = ResourceClaimTemplateSpec()
+
+
+keep_old_names(__name__)

@@ -27,6 +27,7 @@ class InstanceOffering(Value, frozen=True):
     """One way to get the machine. Prices are per hour, in one currency for all types.
 
     `capacity` is how many machines there are, as of a reservation; None where nobody knows of an end.
+    `machine_deployment` names the MachineDeployment that Cluster API's Machines are cloned from.
     """
 
     zone: str
@@ -34,6 +35,7 @@ class InstanceOffering(Value, frozen=True):
     capacity_type: str = "on-demand"
     available: bool = True
     capacity: int | None = None
+    machine_deployment: str = ""
 
 
 class DeviceGroup(Value, frozen=True):
@@ -94,6 +96,7 @@ class InstanceTypeSpec(Value, frozen=True):
     """What the machine is, has and costs. What pods may have is `capacity` without `overhead`.
 
     `volume_attach_limits` has, by CSI driver, the count that the CSINode of such a node will have.
+    `launch_timeout` is Go text (`45m`), empty where the operator's setting holds.
     """
 
     offerings: tuple[InstanceOffering, ...]
@@ -103,13 +106,15 @@ class InstanceTypeSpec(Value, frozen=True):
     overhead: dict[str, Quantity] = {}
     devices: InstanceDevices = InstanceDevices()
     volume_attach_limits: dict[str, Annotated[int, Meta(ge=0)]] = {}
+    launch_timeout: str = ""
 
 
 class Failure(Enum):
-    """What machines may fail at: to become a node, or to have their devices published there."""
+    """What machines may fail at: to become a node, to have their devices published there, or to be launched at all."""
 
     REGISTRATION = auto()
     DEVICES = auto()
+    LAUNCH = auto()
 
 
 class DriverDevices(Value, frozen=True):
@@ -149,13 +154,24 @@ class InstanceTypeStatus(Value, frozen=True):
     """The offerings that `retry_after` is limited to; none means the whole type."""
     registration_failed_offerings: tuple[FailedOffering, ...] = ()
     """The offerings that `registration_retry_after` is limited to; none means the whole type."""
+    launch_failures: int = 0
+    """How often in a row launches failed or timed out; offerings that are tried one after the other count once."""
+    launch_retry_after: str = ""
+    """Until when nothing is launched under `launch_failed_offerings` (RFC 3339, UTC)."""
+    launch_failed_offerings: tuple[FailedOffering, ...] = ()
+    launch_failure_message: str = ""
+    """Why the last launch failed, in the provider's words."""
 
     def failed_offerings(self, failure: Failure) -> tuple[FailedOffering, ...]:
         """Return the offerings that the back-off after such a failure is limited to; none means the whole type."""
+        if failure is Failure.LAUNCH:
+            return self.launch_failed_offerings
         return self.registration_failed_offerings if failure is Failure.REGISTRATION else self.device_failed_offerings
 
     def row(self, failure: Failure) -> tuple[int, str]:
         """Return how often in a row machines have failed at that, and until when the type rests therefore."""
+        if failure is Failure.LAUNCH:
+            return self.launch_failures, self.launch_retry_after
         if failure is Failure.REGISTRATION:
             return self.registration_failures, self.registration_retry_after
         return self.device_failures, self.retry_after

@@ -11,7 +11,9 @@ from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.eviction_records import EvictionRecord
 from dra_scheduling.model.evictions import PodDisruptionBudget
+from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kubernetes_groups import CompositePodGroup, KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.namespaces import Namespace
@@ -55,15 +57,18 @@ KubernetesObject = (
     | JobObject
     | Queue
     | QueueUsage
+    | HoldSet
     | BindRequest
     | NodePool
     | NodeClaim
     | InstanceType
     | DaemonSet
     | PodDisruptionBudget
+    | EvictionRecord
 )
 
 SCHEDULER, BINDER, NODECLAIMS, KWOK, PODGROUPS = "scheduler", "binder", "nodeclaims", "kwok", "podgroups"
+CLUSTER_API = "cluster-api"
 """The roles of the operator."""
 _API_NAMES: Mapping[type, str] = {BatchJob: "Job", KubernetesPodGroup: "PodGroup", KubernetesWorkload: "Workload"}
 
@@ -118,10 +123,10 @@ def _kind(
 NODE_ROLES = (SCHEDULER, BINDER, NODECLAIMS, KWOK)
 GROUP_APIS = "scheduling.k8s.io/v1beta1,v1alpha3,v1alpha2"
 GROUPERS = (SCHEDULER, PODGROUPS)
-PLANNERS = (SCHEDULER, NODECLAIMS, KWOK)
+PLANNERS = (SCHEDULER, NODECLAIMS, KWOK, CLUSTER_API)
 
 REGISTRY: tuple[ApiKind, ...] = (
-    _kind(Node, "v1", "nodes", NODE_ROLES),
+    _kind(Node, "v1", "nodes", (*NODE_ROLES, CLUSTER_API)),
     _kind(Namespace, "v1", "namespaces", (SCHEDULER,)),
     _kind(DeviceClass, "resource.k8s.io/v1", "deviceclasses", (SCHEDULER, BINDER)),
     _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", NODE_ROLES),
@@ -149,6 +154,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(KubernetesPodGroup, GROUP_APIS, "podgroups", (SCHEDULER,), "optional namespaced"),
     _kind(Queue, "scheduling.run.ai/v2", "queues", (SCHEDULER,), "optional"),
     _kind(QueueUsage, "dra-scheduler.dev/v1alpha1", "queueusages", (SCHEDULER,), "optional"),
+    _kind(HoldSet, "dra-scheduler.dev/v1alpha1", "holdsets", (SCHEDULER,), "optional"),
     _kind(BindRequest, "scheduling.run.ai/v1alpha2", "bindrequests", (SCHEDULER, BINDER), "namespaced"),
     _kind(Pod, "v1", "pods", (*NODE_ROLES, PODGROUPS), "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.
@@ -158,6 +164,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(NodeClaim, "karpenter.sh/v1", "nodeclaims", PLANNERS, "optional"),
     _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER,), "optional namespaced"),
     _kind(PodDisruptionBudget, "policy/v1", "poddisruptionbudgets", (SCHEDULER,), "optional namespaced"),
+    _kind(EvictionRecord, "dra-scheduler.dev/v1alpha1", "evictionrecords", (SCHEDULER,), "optional namespaced"),
 )
 """All kinds, in the order in which a live cluster is read."""
 KIND_OF: Mapping[type[KubernetesObject], ApiKind] = {one.model: one for one in REGISTRY}

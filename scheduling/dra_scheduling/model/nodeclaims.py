@@ -8,6 +8,8 @@ from dra_scheduling.model.node_selectors import Taint
 from kube_cel.quantity import Quantity
 
 OPERATORS = ("In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt", "Gte", "Lte")
+OWN_GROUP = "dra-scheduler.dev"
+"""`nodeClassRef.group` of the NodeClaims and NodePools that are ours."""
 NEVER = "Never"
 DEFAULT_EXPIRY = "720h"
 

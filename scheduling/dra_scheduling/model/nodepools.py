@@ -1,5 +1,6 @@
 """NodePools (karpenter.sh/v1): what nodes may be made, how many, and when they may be taken away again."""
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.node_selectors import Taint
@@ -80,6 +81,15 @@ class NodePool(Value, frozen=True):
         """The pool's name."""
         return self.metadata.name
 
+    @property
+    def is_ready(self) -> bool:
+        """Whether its controller has found this generation of it, and its node class, fit to make nodes."""
+        ready = self.condition("Ready")
+        return ready is not None and ready.is_true and ready.observed_generation in {0, self.metadata.generation}
+
     def condition(self, kind: str) -> Condition | None:
         """Return the condition of that type."""
         return condition_of(self.status.conditions, kind)
+
+
+keep_old_names(__name__)

@@ -2,6 +2,7 @@
 
 from msgspec import field
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
@@ -319,7 +320,10 @@ class Node(Value, frozen=True):
     @property
     def ready(self) -> NodeCondition | None:
         """What kubelet says of the node."""
-        return next((one for one in self.status.conditions if one.type == "Ready"), None)
+        for one in self.status.conditions:
+            if one.type == "Ready":
+                return one
+        return None
 
     @property
     def is_being_set_up(self) -> bool:
@@ -334,9 +338,16 @@ def claim_names(pod: Pod) -> dict[str, str]:
     It is empty where the pod turned out to need no claim; an entry is missing while the claim of its template is not
     made. Source: `status.resourceClaimStatuses` of core/v1 Pod.
     """
-    made = {status.name: status.resource_claim_name or "" for status in pod.status.resource_claim_statuses}
-    names = ((entry.name, entry.resource_claim_name or made.get(entry.name)) for entry in pod.spec.resource_claims)
-    return {entry: name for entry, name in names if name is not None}
+    # Plain loops: a search for victims asks this many times for each pod.
+    names: dict[str, str] = {}
+    for entry in pod.spec.resource_claims:
+        if entry.resource_claim_name:
+            names[entry.name] = entry.resource_claim_name
+            continue
+        for status in pod.status.resource_claim_statuses:
+            if status.name == entry.name:
+                names[entry.name] = status.resource_claim_name or ""
+    return names
 
 
 def claim_keys(pod: Pod) -> dict[str, ObjectKey]:
@@ -350,3 +361,6 @@ def claim_key(pod: Pod, entry: str) -> ObjectKey | None:
     None where no claim is needed, where the one of a template is not made yet, and where there is no such entry.
     """
     return claim_keys(pod).get(entry)
+
+
+keep_old_names(__name__)

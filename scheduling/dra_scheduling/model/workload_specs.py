@@ -1,12 +1,15 @@
-"""The fields of custom workload kinds that decide about their gangs. Pod specs are not kept."""
+"""The fields of custom workload kinds that decide about their gangs."""
 
 from typing import Annotated
 
 from msgspec import Meta
 
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
+from dra_scheduling.model.pods import PodSpec
+from dra_scheduling.model.workloads import PodFailurePolicy
 
-Replicas = Annotated[int, Meta(ge=0, le=1_000_000)]
+MOST_REPLICAS = 1_000_000
+Replicas = Annotated[int, Meta(ge=0, le=MOST_REPLICAS)]
 
 
 class JobCounts(Value, frozen=True):
@@ -16,29 +19,79 @@ class JobCounts(Value, frozen=True):
     completions: Annotated[int, Meta(ge=0)] | None = None
 
 
-class PartTemplate(Value, frozen=True):
-    """The template of a Job or a pod."""
+class MemberTemplate(Value, frozen=True):
+    """The template of a pod."""
 
     metadata: ObjectMeta = ObjectMeta()
-    spec: JobCounts = JobCounts()
+    spec: PodSpec = PodSpec()
 
 
-class WorkloadPart(Value, frozen=True):
-    """A replicated job of a JobSet, a replica spec of Kubeflow, or a group of a RayCluster."""
+class JobTemplateSpec(JobCounts, frozen=True):
+    """The spec in the template of a Job."""
 
+    template: MemberTemplate = MemberTemplate()
+    backoff_limit_per_index: int | None = None
+    pod_failure_policy: PodFailurePolicy | None = None
+
+
+class PartTemplate(Value, frozen=True):
+    """The template of a Job."""
+
+    metadata: ObjectMeta = ObjectMeta()
+    spec: JobTemplateSpec = JobTemplateSpec()
+
+
+class Dependency(Value, frozen=True):
+    """A replicated job that must be Ready or Complete before another one is created."""
+
+    name: str = ""
+    status: str = ""
+
+
+class _Replicated(Value, frozen=True):
     name: str = ""
     group_name: str = ""
     replicas: Replicas | None = None
-    min_replicas: Replicas = 0
-    num_of_hosts: Replicas = 1
-    suspend: bool = False
-    depends_on: tuple[Value, ...] = ()
-    template: PartTemplate = PartTemplate()
 
     @property
     def size(self) -> int:
         """The replicas, 1 if omitted."""
         return 1 if self.replicas is None else self.replicas
+
+
+class WorkloadPart(_Replicated, frozen=True):
+    """A replica spec of Kubeflow, or a group of a RayCluster."""
+
+    min_replicas: Replicas = 0
+    num_of_hosts: Replicas = 1
+    suspend: bool = False
+    depends_on: tuple[Dependency, ...] = ()
+    template: MemberTemplate = MemberTemplate()
+    max_replicas: Annotated[int, Meta(ge=0)] | None = None
+    restart_policy: str = ""
+
+
+class ReplicatedJob(_Replicated, frozen=True):
+    """Equal Jobs of a JobSet."""
+
+    depends_on: tuple[Dependency, ...] = ()
+    template: PartTemplate = PartTemplate()
+
+
+class JobSetFailureRule(Value, frozen=True):
+    """What a JobSet does about some failed Jobs. An empty list matches all."""
+
+    action: str = ""
+    on_job_failure_reasons: tuple[str, ...] = ()
+    on_job_failure_message_patterns: tuple[str, ...] = ()
+    target_replicated_jobs: tuple[str, ...] = ()
+
+
+class JobSetFailurePolicy(Value, frozen=True):
+    """The first rule that matches applies; without one the JobSet restarts, up to `max_restarts` times."""
+
+    max_restarts: int = 0
+    rules: tuple[JobSetFailureRule, ...] = ()
 
 
 class KubeflowScheduling(Value, frozen=True):
@@ -51,10 +104,12 @@ class KubeflowRunPolicy(Value, frozen=True):
     """Kubeflow's `runPolicy`."""
 
     scheduling_policy: KubeflowScheduling = KubeflowScheduling()
+    backoff_limit: int | None = None
+    suspend: bool = False
 
 
 class ElasticPolicy(Value, frozen=True):
-    """The lower bound of an elastic PyTorchJob."""
+    """The lower bound of an elastic PyTorchJob or PaddleJob."""
 
     min_replicas: Replicas | None = None
 
@@ -77,7 +132,8 @@ class LeaderWorkerTemplate(Value, frozen=True):
 
     size: Replicas = 1
     sub_group_policy: SubGroupPolicy = SubGroupPolicy()
-    worker_template: PartTemplate = PartTemplate()
+    worker_template: MemberTemplate = MemberTemplate()
+    leader_template: MemberTemplate | None = None
 
 
 class PackConstraint(Value, frozen=True):
@@ -106,7 +162,7 @@ class CustomWorkloadSpec(Value, frozen=True):
     """The fields of all kinds; each kind has a few of them."""
 
     # JobSet and LeaderWorkerSet
-    replicated_jobs: tuple[WorkloadPart, ...] = ()
+    replicated_jobs: tuple[ReplicatedJob, ...] = ()
     startup_policy: JobSetStartup | str = ""
     leader_worker_template: LeaderWorkerTemplate = LeaderWorkerTemplate()
     # RayCluster
@@ -127,6 +183,36 @@ class CustomWorkloadSpec(Value, frozen=True):
     topology_constraint: GroveConstraint = GroveConstraint()
     topology_constraint_group_configs: tuple[GroveGroup, ...] = ()
     priority_class_name: str = ""
+    # Further fields of the kinds above
+    suspend: bool = False
+    replicas: int | None = None
+    failure_policy: JobSetFailurePolicy = JobSetFailurePolicy()
+    paddle_replica_specs: dict[str, WorkloadPart] = {}
+    enable_dynamic_worker: bool = False
+
+
+class ReplicatedJobStatus(Value, frozen=True):
+    """How many Jobs of a replicated job have succeeded, and how often each was restarted by itself."""
+
+    name: str = ""
+    succeeded: int = 0
+    job_restarts_count_towards_max: tuple[int, ...] = ()
+
+
+class WorkloadCondition(Value, frozen=True):
+    """A condition, without the times and messages that change often."""
+
+    type: str = ""
+    status: str = ""
+
+
+class CustomWorkloadStatus(Value, frozen=True):
+    """The conditions of any kind, and the counters of a JobSet."""
+
+    conditions: tuple[WorkloadCondition, ...] = ()
+    replicated_jobs_status: tuple[ReplicatedJobStatus, ...] = ()
+    restarts: int = 0
+    restarts_count_towards_max: int = 0
 
 
 class CustomWorkload(Value, frozen=True):
@@ -136,6 +222,7 @@ class CustomWorkload(Value, frozen=True):
     kind: str
     metadata: ObjectMeta
     spec: CustomWorkloadSpec = CustomWorkloadSpec()
+    status: CustomWorkloadStatus = CustomWorkloadStatus()
 
     @property
     def reference(self) -> OwnerReference:

@@ -1,4 +1,8 @@
-"""Services and the controllers of pods. Selectors are read for default topology spread, metadata for grouping."""
+"""Services and the controllers of pods. Selectors are read for default topology spread, metadata for grouping.
+
+Of what can be scaled, also the replicas. Of a Job, also what says whether it has finished, and whether it
+survives the loss of a pod.
+"""
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.node_selectors import LabelSelector
@@ -14,6 +18,13 @@ class LabelSelectorSpec(Value, frozen=True):
     """A spec that selects pods by a label selector."""
 
     selector: LabelSelector = LabelSelector()
+    replicas: int | None = None
+
+
+class DeploymentSpec(Value, frozen=True):
+    """How many pods a Deployment runs."""
+
+    replicas: int | None = None
 
 
 class Service(Value, frozen=True):
@@ -48,12 +59,75 @@ class Deployment(Value, frozen=True):
     """A Deployment (apps/v1)."""
 
     metadata: ObjectMeta
+    spec: DeploymentSpec = DeploymentSpec()
+
+
+class ExitCodes(Value, frozen=True):
+    """The exit codes that a rule is about; the operator is In or NotIn."""
+
+    operator: str = "In"
+    values: tuple[int, ...] = ()
+
+
+class PodConditionPattern(Value, frozen=True):
+    """A condition of the pods that a rule is about."""
+
+    type: str = ""
+    status: str = "True"
+
+
+class PodFailureRule(Value, frozen=True):
+    """What a Job does about some failed pods: Ignore, Count, FailIndex or FailJob."""
+
+    action: str = ""
+    on_exit_codes: ExitCodes | None = None
+    on_pod_conditions: tuple[PodConditionPattern, ...] = ()
+
+
+class PodFailurePolicy(Value, frozen=True):
+    """The first rule that matches a failed pod applies."""
+
+    rules: tuple[PodFailureRule, ...] = ()
+
+
+class BatchJobSpec(Value, frozen=True):
+    """How many pods a Job runs, and how many may fail."""
+
+    parallelism: int = 1
+    completions: int | None = None
+    suspend: bool = False
+    backoff_limit: int | None = None
+    backoff_limit_per_index: int | None = None
+    pod_failure_policy: PodFailurePolicy = PodFailurePolicy()
+
+
+class UncountedPods(Value, frozen=True):
+    """The UIDs of pods that have ended, and that the counters do not have yet."""
+
+    failed: tuple[str, ...] = ()
+
+
+class BatchJobStatus(Value, frozen=True):
+    """How many pods have ended. The numbers of active and ready pods change often, and are not read."""
+
+    succeeded: int = 0
+    failed: int = 0
+    uncounted_terminated_pods: UncountedPods = UncountedPods()
+    conditions: tuple[object, ...] = ()
+    """As they were written: one that cannot be read holds nothing, and does not make the Job unusable."""
+
+    def holds(self, *types: str) -> bool:
+        """Whether a condition of one of these types is true."""
+        readable = (one for one in self.conditions if isinstance(one, dict))
+        return any(one.get("type") in types and one.get("status") == "True" for one in readable)
 
 
 class BatchJob(Value, frozen=True):
     """A Job (batch/v1)."""
 
     metadata: ObjectMeta
+    spec: BatchJobSpec = BatchJobSpec()
+    status: BatchJobStatus = BatchJobStatus()
 
 
 class CronJob(Value, frozen=True):
@@ -64,4 +138,5 @@ class CronJob(Value, frozen=True):
 
 MetadataObject = Deployment | BatchJob | CronJob
 OwnerObject = MetadataObject | ReplicaSet | StatefulSet
+ScalableObject = Deployment | ReplicaSet | StatefulSet
 SelectingObject = Service | ReplicationController | ReplicaSet | StatefulSet

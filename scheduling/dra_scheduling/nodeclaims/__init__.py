@@ -1,5 +1,6 @@
 """NodeClaims from their creation to a node that pods can use, and to their end, as functions of what the API shows."""
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     ChangeNode,
@@ -44,3 +45,6 @@ __all__ = [
     "shut_by",
     "termination_step",
 ]
+
+
+keep_old_names(__name__)

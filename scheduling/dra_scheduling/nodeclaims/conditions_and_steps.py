@@ -5,13 +5,10 @@ import msgspec
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.instancetypes import FailedOffering, Failure
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.model.nodeclaims import OWN_GROUP, NodeClaim, NodeClaimStatus
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Pod
 
-__all__ = ["INITIALIZED_LABEL"]
-
-OWN_GROUP = "dra-scheduler.dev"
-"""`nodeClassRef.group` of the NodeClaims and NodePools that are ours."""
+__all__ = ["INITIALIZED_LABEL", "OWN_GROUP"]
 
 LAUNCHED = "Launched"
 REGISTERED = "Registered"
@@ -19,7 +16,10 @@ INITIALIZED = "Initialized"
 READY = "Ready"
 DRAINED = "Drained"
 DEVICES_AS_PROMISED = "DevicesAsPromised"
+LABELS_AS_PROMISED = "LabelsAsPromised"
 DRIFTED = "Drifted"
+MACHINE_DRIFTED = "MachineDrifted"
+"""The provider's word that it would make the machine differently now. `Drifted` follows from it."""
 CONSOLIDATABLE = "Consolidatable"
 DISRUPTION_REASON = "DisruptionReason"
 
@@ -38,11 +38,12 @@ def is_own(claim: NodeClaim) -> bool:
 
 
 class Notice(msgspec.Struct, frozen=True, kw_only=True):
-    """An Event to tell of, best effort."""
+    """An Event to tell of, best effort. With `is_for_pods` the pods that the NodeClaim was made for get it too."""
 
     reason: str
     message: str
     is_warning: bool = True
+    is_for_pods: bool = False
 
 
 class Wait(msgspec.Struct, frozen=True, kw_only=True):
@@ -61,6 +62,12 @@ class ChangeNode(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     uid: str
     labels: dict[str, str] = {}
+    default_labels: dict[str, str] = {}
+    """Labels that it gets only where it has no value of its own by the time of the write."""
+    annotations: dict[str, str | None] = {}
+    """None takes one off."""
+    resource_version: str = ""
+    """If set, nothing is written to a node that has changed since."""
     owner: OwnerReference | None = None
     added: tuple[Taint, ...] = ()
     removed: tuple[Taint, ...] = ()
@@ -83,6 +90,8 @@ class ChangeType(msgspec.Struct, frozen=True, kw_only=True):
     retry_after: str
     offerings: tuple[FailedOffering, ...] = ()
     """What the back-off is limited to; none means the whole type."""
+    message: str = ""
+    """Why a launch failed."""
     notices: tuple[Notice, ...] = ()
 
 

@@ -19,6 +19,7 @@ EPHEMERAL = frozenset(
         ("node.kubernetes.io/not-ready", "NoExecute"),
         ("node.kubernetes.io/unreachable", "NoSchedule"),
         ("node.cloudprovider.kubernetes.io/uninitialized", "NoSchedule"),
+        ("node.cluster.x-k8s.io/uninitialized", "NoSchedule"),
         (UNREGISTERED_TAINT.key, UNREGISTERED_TAINT.effect),
     }
 )

@@ -1,12 +1,15 @@
 """The initialization gate: a node is not ready for pods before its DRA drivers have published what was planned with.
 
-A driver has published when one of its pools on the node is complete, valid, and not empty.
+A driver has published when one of its pools on the node is not empty, and the allocator would hand out its devices.
 """
 
 from collections.abc import Iterable
 
 import msgspec
 
+from dra_scheduling.basics.features import Features
+from dra_scheduling.devices.generations import Generation
+from dra_scheduling.devices.indexed_slice import IndexedSlice
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 
@@ -27,7 +30,7 @@ def shut_by(drivers: Iterable[str], node: str, slices: NodeSlices) -> Shut | Non
     """Return what keeps the gate of a node shut, None where every driver has published; the first driver is told."""
     for driver in sorted(set(drivers)):
         pools = list(slices.pools(node, driver))
-        states = [_state_of(pool) for pool in pools]
+        states = [pool_state(pool, slices.features) for pool in pools]
         if any(state is None for state in states):
             continue
         empty = next((state for state in states if state is not None and state.reason == EMPTY), None)
@@ -46,31 +49,35 @@ def published_devices(node: str, driver: str, slices: NodeSlices) -> dict[str, D
     return {
         device.name: device
         for pool in slices.pools(node, driver)
-        for one in _newest(pool)
+        for one in newest_slices(pool)
         for device in one.spec.devices
     }
 
 
-def _state_of(pool: tuple[ResourceSlice, ...]) -> Shut | None:
-    newest = _newest(pool)
+def pool_state(pool: tuple[ResourceSlice, ...], features: Features) -> Shut | None:
+    """Return why the slices of one pool hand out no devices, None where they do."""
+    newest = newest_slices(pool)
     first = newest[0].spec.pool
-    counts = {one.spec.pool.resource_slice_count for one in newest}
-    if len(counts) > 1:
-        told = " and ".join(str(count) for count in sorted(counts))
-        return Shut(NOT_PUBLISHED, f"slices of pool {first.name} say that there are {told} of them", "")
-    wanted = first.resource_slice_count
-    if len(newest) != wanted:
-        text = f"pool {first.name} has {len(newest)} of {wanted} slices of generation {first.generation}"
-        return Shut(NOT_PUBLISHED, text, "")
-    names = [device.name for one in newest for device in one.spec.devices]
-    twice = sorted({name for name in names if names.count(name) > 1}) if len(set(names)) < len(names) else []
-    if twice:
-        return Shut(NOT_PUBLISHED, f"pool {first.name} has device {twice[0]} twice", "")
-    if not names:
-        return Shut(EMPTY, f"pool {first.name} is complete and empty", "")
-    return None
+    generation = Generation(first.generation, features)
+    for one in newest:
+        generation.add(IndexedSlice(one, features))
+    if (problem := generation.problem()) is not None:
+        return Shut(NOT_PUBLISHED, _in_words(first.name, generation, problem.text), "")
+    return None if generation.homes else Shut(EMPTY, f"pool {first.name} is complete and empty", "")
 
 
-def _newest(pool: tuple[ResourceSlice, ...]) -> tuple[ResourceSlice, ...]:
+def _in_words(pool: str, generation: Generation, problem: str) -> str:
+    counts = sorted(generation.counts)
+    if counts[1:]:
+        return f"slices of pool {pool} say that there are {' and '.join(map(str, counts))} of them"
+    if len(generation.slices) != counts[0]:
+        return f"pool {pool} has {len(generation.slices)} of {counts[0]} slices of generation {generation.number}"
+    if generation.clashing:
+        return f"pool {pool} has device {min(generation.clashing)} twice"
+    return f"pool {pool} hands out no devices: {problem}"
+
+
+def newest_slices(pool: tuple[ResourceSlice, ...]) -> tuple[ResourceSlice, ...]:
+    """Return the slices of a pool that count: those of its highest generation."""
     generation = max(one.spec.pool.generation for one in pool)
     return tuple(one for one in pool if one.spec.pool.generation == generation)

@@ -3,6 +3,7 @@
 The pause doubles with every failure in a row. NodeClaims that were made before a failure was known belong to it: a
 hundred machines that come up together without devices are one failure, and writing it down twice changes nothing.
 Only the offering that failed is backed off, until machines have failed in two zones or three times in a row.
+A failed launch never backs off more than its offering: that two zones are sold out says nothing of the third.
 """
 
 from collections.abc import Iterable
@@ -17,6 +18,7 @@ from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DEVICES_AS_PROMISED,
     INITIALIZED,
+    LAUNCHED,
     REGISTERED,
     ChangeType,
     Notice,
@@ -37,12 +39,20 @@ LONGEST_PAUSE = 6 * 3600.0
 FAILURES_FOR_WHOLE_TYPE = 3
 LAUNCH_TIMEOUT = "LaunchTimeout"
 REGISTRATION_TIMEOUT = "RegistrationTimeout"
-REASONS = {Failure.REGISTRATION: "RegistrationFailure", Failure.DEVICES: "DeviceFailure"}
+NOT_LOOKED_AT = "AwaitingReconciliation"
+"""Karpenter's reason for a condition of which it knows nothing yet."""
+LONGEST_ANSWER = 400
+REASONS = {
+    Failure.LAUNCH: "LaunchFailure",
+    Failure.REGISTRATION: "RegistrationFailure",
+    Failure.DEVICES: "DeviceFailure",
+}
 TEXTS = {
+    Failure.LAUNCH: "was not launched: none is made",
     Failure.REGISTRATION: "did not become a node: none is made",
     Failure.DEVICES: "came up without its devices: none is made for pods with devices",
 }
-PROOFS = {Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
+PROOFS = {Failure.LAUNCH: LAUNCHED, Failure.REGISTRATION: REGISTERED, Failure.DEVICES: INITIALIZED}
 """What a NodeClaim says whose machine has not failed."""
 
 
@@ -75,8 +85,21 @@ def _binding(device: Device) -> tuple[bool, frozenset[str], frozenset[str]]:
     return device.binds_to_node, frozenset(device.binding_conditions), frozenset(device.binding_failure_conditions)
 
 
+def launch_answer(claim: NodeClaim) -> str:
+    """Return why the launch has failed or has not ended, with the provider's reason; empty where nothing is said."""
+    said = claim.condition(LAUNCHED)
+    if said is None or said.is_true or said.reason == NOT_LOOKED_AT:
+        return ""
+    text = " ".join(": ".join(dict.fromkeys(filter(None, (said.reason, said.message)))).split())
+    return text if len(text) <= LONGEST_ANSWER else f"{text[: LONGEST_ANSWER - 3]}..."
+
+
 def has_failed(claim: NodeClaim, failure: Failure) -> bool:
     """Whether the machine has failed at that; devices fail where some of them are missing, too."""
+    if failure is Failure.LAUNCH:
+        # Where no provider has chosen an offering, none is to blame.
+        launched = claim.condition(LAUNCHED)
+        return launched is not None and launched.status == "False" and _offering_of(claim) is not None
     if failure is Failure.REGISTRATION:
         # Others say `False` of a registration that may still succeed.
         registered = claim.condition(REGISTERED)
@@ -95,10 +118,8 @@ def failed(instance_type: InstanceType, claim: NodeClaim, failure: Failure, now:
     """Return how the type's failures are to be counted after this NodeClaim's, None where it is counted already."""
     if is_counted(instance_type, claim, failure):
         return None
-    before, until = instance_type.status.row(failure)
-    failures = before if _is_older(instance_type, claim, failure) else before + 1
-    known = instance_type.status.failed_offerings(failure) if before or seconds_of(until) > seconds_of(now) else None
-    offerings = _widened(known, claim) if failures < FAILURES_FOR_WHOLE_TYPE else ()
+    is_launch = failure is Failure.LAUNCH
+    failures, offerings = _launch_row(instance_type, claim) if is_launch else _row(instance_type, claim, failure, now)
     retry_after = time_of(seconds_of(now) + _pause(failures))
     message = f"NodeClaim {claim.name} {TEXTS[failure]}{in_offerings(offerings)} until {retry_after}"
     return ChangeType(
@@ -107,6 +128,7 @@ def failed(instance_type: InstanceType, claim: NodeClaim, failure: Failure, now:
         failures=failures,
         retry_after=retry_after,
         offerings=offerings,
+        message=launch_answer(claim) if is_launch else "",
         notices=(Notice(reason=REASONS[failure], message=message),),
     )
 
@@ -120,18 +142,45 @@ def succeeded(instance_type: InstanceType, claim: NodeClaim, failure: Failure) -
     failures, until = instance_type.status.row(failure)
     if not failures or proof is None or not proof.is_true:
         return None
-    if seconds_of(proof.last_transition_time) <= _last_failure(instance_type, failure):
+    # The last machines that a cloud had may come up after it has refused the next one.
+    since = claim.metadata.creation_timestamp if failure is Failure.LAUNCH else proof.last_transition_time
+    if seconds_of(since) <= _last_failure(instance_type, failure):
         return None
     if _is_covered(instance_type, claim, failure):
         return ChangeType(name=instance_type.name, failure=failure, failures=0, retry_after="")
     offerings = instance_type.status.failed_offerings(failure)
-    return ChangeType(name=instance_type.name, failure=failure, failures=0, retry_after=until, offerings=offerings)
+    message = instance_type.status.launch_failure_message if failure is Failure.LAUNCH else ""
+    return ChangeType(
+        name=instance_type.name, failure=failure, failures=0, retry_after=until, offerings=offerings, message=message
+    )
 
 
 def in_offerings(offerings: Iterable[FailedOffering]) -> str:
     """Return ` in z1 (spot)` for a sentence about a back-off, nothing for one of the whole type."""
     names = ", ".join(dict.fromkeys(map(str, offerings)))
     return f" in {names}" if names else ""
+
+
+def _row(
+    instance_type: InstanceType, claim: NodeClaim, failure: Failure, now: str
+) -> tuple[int, tuple[FailedOffering, ...]]:
+    """Return the count of failures and the failed offerings with this NodeClaim's."""
+    before, until = instance_type.status.row(failure)
+    failures = before if _is_older(instance_type, claim, failure) else before + 1
+    known = instance_type.status.failed_offerings(failure) if before or seconds_of(until) > seconds_of(now) else None
+    return failures, _widened(known, claim) if failures < FAILURES_FOR_WHOLE_TYPE else ()
+
+
+def _launch_row(instance_type: InstanceType, claim: NodeClaim) -> tuple[int, tuple[FailedOffering, ...]]:
+    """Return the same for a launch. A NodeClaim that was made during a back-off continues its round of offerings.
+
+    So each offering gets its turn before the cheapest is tried again, even where a launch takes longer than the pause.
+    """
+    before, until = instance_type.status.row(Failure.LAUNCH)
+    own = tuple(filter(None, (_offering_of(claim),)))
+    if seconds_of(claim.metadata.creation_timestamp) >= seconds_of(until):
+        return before + 1, own
+    return max(before, 1), tuple(dict.fromkeys((*instance_type.status.launch_failed_offerings, *own)))
 
 
 def _widened(known: tuple[FailedOffering, ...] | None, claim: NodeClaim) -> tuple[FailedOffering, ...]:

@@ -9,20 +9,23 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.times import seconds_of, time_of
+from dra_deprecated.old_places import keep_old_names
+from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory.nodepool_validation import requirement_faults
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.conditions import Condition, condition_of, with_condition
+from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
 from dra_scheduling.model.instancetypes import Failure, InstanceType
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import REGISTERED_LABEL, Node
+from dra_scheduling.nodeclaims.cloud_labels import CLOUD_LABELS, label_mismatch
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DEVICES_AS_PROMISED,
     DRIVERS_TAINT,
     INITIALIZED,
     INITIALIZED_LABEL,
+    LABELS_AS_PROMISED,
     LAUNCHED,
     READY,
     REGISTERED,
@@ -46,6 +49,7 @@ from dra_scheduling.nodeclaims.launch_failures import (
     compared,
     failed,
     has_failed,
+    launch_answer,
     succeeded,
 )
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
@@ -84,6 +88,12 @@ class NodeClaimSituation(msgspec.Struct, frozen=True, kw_only=True):
         """The drivers that have to publish on the node before it is initialized."""
         return gate_drivers(self.claim, self.expanded) if self.deadlines.gate > 0 else ()
 
+    @property
+    def launch_seconds(self) -> float:
+        """How long the launch may take: as long as the type says, once the provider has chosen one."""
+        own = duration_of(self.instance_type.spec.launch_timeout) if self.instance_type is not None else None
+        return own if own is not None and own > 0 else self.deadlines.launch
+
     def is_over(self, time: float) -> bool:
         """Whether that time has come."""
         return seconds_of(self.now) >= time
@@ -112,9 +122,21 @@ def _with_node(at: NodeClaimSituation, node: Node) -> Step:
     is_new = not _holds(at.claim, REGISTERED) or REGISTERED_LABEL not in node.metadata.labels
     if is_new and (registration := _registration(at.claim, node)) is not None:
         return registration
-    if at.instance_type is not None and (better := succeeded(at.instance_type, at.claim, Failure.REGISTRATION)):
-        return better
+    for failure in (Failure.LAUNCH, Failure.REGISTRATION):
+        if at.instance_type is not None and (better := succeeded(at.instance_type, at.claim, failure)):
+            return better
+    if (labels := _labels_compared(at, node)) is not None:
+        return labels
     return _settled(at, node) if _holds(at.claim, INITIALIZED) else _initializing(at, node)
+
+
+def _labels_compared(at: NodeClaimSituation, node: Node) -> ChangeStatus | None:
+    """Return the write that shows a mismatch or its end. A cloud may label a node long after it has registered."""
+    found, before = label_mismatch(at.claim, node), at.claim.status.conditions
+    shown = with_condition(before, _written(at, found)) if found else without_condition(before, LABELS_AS_PROMISED)
+    if shown == before:
+        return None
+    return ChangeStatus(status=replace(at.claim.status, conditions=shown), notices=_complaints(found))
 
 
 def _holds(claim: NodeClaim, kind: str) -> bool:
@@ -132,16 +154,18 @@ def gate_begins(claim: NodeClaim, node: Node) -> float:
 
 
 def _launching(at: NodeClaimSituation, launched: Condition | None) -> Step:
+    answer = launch_answer(at.claim)
     if launched is not None and launched.status == "False":
-        if launched.reason == LAUNCH_TIMEOUT:
-            return Delete()
-        return Delete(notices=(Notice(reason="LaunchFailed", message=launched.message or launched.reason),))
-    deadline = seconds_of(at.claim.metadata.creation_timestamp) + at.deadlines.launch
+        notice = Notice(reason="LaunchFailed", message=answer, is_for_pods=True)
+        return _given_up(at, Failure.LAUNCH, () if launched.reason == LAUNCH_TIMEOUT else (notice,))
+    deadline = seconds_of(at.claim.metadata.creation_timestamp) + at.launch_seconds
     if not at.is_over(deadline):
         faults = tuple(requirement_faults(at.claim.spec.requirements, {}, "spec.requirements"))
         return (_shown(at, (validation(faults),)) if faults else None) or Wait(until=time_of(deadline))
     # Said before it is done, so that its pods are not planned for as if nothing had been wrong.
-    return _late(at, LAUNCHED, LAUNCH_TIMEOUT, f"no provider has launched it within {at.deadlines.launch:g} s")
+    within = f"within {at.launch_seconds:g} s"
+    message = f"the launch did not end {within}: {answer}" if answer else f"no provider has launched it {within}"
+    return _late(at, LAUNCHED, LAUNCH_TIMEOUT, message)
 
 
 def _without_node(at: NodeClaimSituation, launched: Condition, *, is_registered: bool) -> Step:
@@ -167,7 +191,7 @@ def _without_node(at: NodeClaimSituation, launched: Condition, *, is_registered:
 
 def _late(at: NodeClaimSituation, kind: str, reason: str, message: str) -> Step:
     late = Condition(type=kind, status="False", reason=reason, message=message)
-    return _shown(at, (late,), notices=(Notice(reason=reason, message=message),)) or Wait()
+    return _shown(at, (late,), notices=(Notice(reason=reason, message=message, is_for_pods=True),)) or Wait()
 
 
 def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
@@ -188,7 +212,8 @@ def _registration(claim: NodeClaim, node: Node) -> ChangeNode | None:
     return ChangeNode(
         name=node.name,
         uid=node.metadata.uid,
-        labels=labels,
+        labels={key: value for key, value in labels.items() if key not in CLOUD_LABELS},
+        default_labels={key: value for key, value in labels.items() if key in CLOUD_LABELS},
         owner=owner,
         added=tuple(one for one in wanted if not _has(node, one)),
         removed=(UNREGISTERED_TAINT,) if is_tainted else (),
@@ -264,15 +289,15 @@ def _complaints(found: Condition | None) -> tuple[Notice, ...]:
     return () if found is None or found.is_true else (Notice(reason=found.reason, message=found.message),)
 
 
-def _given_up(at: NodeClaimSituation, failure: Failure) -> Step:
+def _given_up(at: NodeClaimSituation, failure: Failure, notices: tuple[Notice, ...] = ()) -> Step:
     said = at.claim.condition(PROOFS[failure])
     since = seconds_of(said.last_transition_time) if said is not None else 0.0
     # What cannot be counted, with an older definition of types or without the right to, is no reason to keep it.
-    if at.instance_type is not None and not at.is_over(since + COUNTING_SECONDS):
+    if at.instance_type is not None and has_failed(at.claim, failure) and not at.is_over(since + COUNTING_SECONDS):
         counted = failed(at.instance_type, at.claim, failure, at.now)
         if counted is not None:
             return counted
-    return Delete()
+    return Delete(notices=notices)
 
 
 def _registered() -> Condition:
@@ -309,3 +334,6 @@ def _readiness(conditions: tuple[Condition, ...]) -> Condition:
 
 def _has(node: Node, taint: Taint) -> bool:
     return any((one.key, one.effect) == (taint.key, taint.effect) for one in node.spec.taints)
+
+
+keep_old_names(__name__)

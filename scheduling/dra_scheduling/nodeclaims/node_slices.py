@@ -6,6 +6,8 @@ nodes reach, too, says nothing about the node.
 
 from collections.abc import Iterable
 
+from dra_deprecated.old_members import old_arguments
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.model.slices import ResourceSlice
 
 NODE = "Node"
@@ -14,12 +16,14 @@ NODE = "Node"
 class NodeSlices:
     """Slices by node, driver, and pool. Every change costs the same whatever else there is."""
 
-    __slots__ = ("_by_node", "_node_of")
+    __slots__ = ("_by_node", "_node_of", "features")
 
-    def __init__(self) -> None:
+    def __init__(self, features: Features = DEFAULT_FEATURES) -> None:
+        self.features = features
         self._by_node: dict[str, dict[str, dict[str, dict[str, ResourceSlice]]]] = {}
         self._node_of: dict[str, tuple[str, ResourceSlice]] = {}
 
+    @old_arguments(piece="resource_slice")
     def apply(self, resource_slice: ResourceSlice) -> frozenset[str]:
         """Add a slice or take over its new state; return the nodes whose slices changed."""
         left = self.remove(resource_slice.metadata.name)

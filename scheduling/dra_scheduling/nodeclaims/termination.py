@@ -48,10 +48,14 @@ def termination_step(claim: NodeClaim, nodes: tuple[Node, ...], pods: Iterable[P
 
 def is_drained_from(pod: Pod) -> bool:
     """Whether a node may not go before the pod has gone."""
-    metadata = pod.metadata
-    owner = metadata.controller
-    is_tied = MIRROR in metadata.annotations or (owner is not None and owner.kind in {"DaemonSet", "Node"})
-    return not (pod.is_finished or is_tied or any(one.tolerates(DISRUPTED_TAINT) for one in pod.spec.tolerations))
+    stays = pod.is_finished or is_tied_to_node(pod)
+    return not (stays or any(one.tolerates(DISRUPTED_TAINT) for one in pod.spec.tolerations))
+
+
+def is_tied_to_node(pod: Pod) -> bool:
+    """Whether it is a static pod or one of a DaemonSet."""
+    owner = pod.metadata.controller
+    return MIRROR in pod.metadata.annotations or (owner is not None and owner.kind in {"DaemonSet", "Node"})
 
 
 def _draining(claim: NodeClaim, pods: Iterable[Pod], now: str) -> Step:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from itertools import islice
+from math import inf
 from typing import NamedTuple
 
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL, Requirements
@@ -22,6 +23,10 @@ class Confinement(NamedTuple):
     """Where members must be: by label the value, or None for any. A hostname is the name of a host of the plan."""
 
     labels: tuple[tuple[str, str | None], ...] = ()
+    first_host: int | None = None
+    """If set, the members keep off existing nodes, and off the hosts of the plan before this one."""
+    size: float = inf
+    """How much of the limits of its NodePool a new node may take, where the member fits on one that small."""
 
     @property
     def host(self) -> str | None:

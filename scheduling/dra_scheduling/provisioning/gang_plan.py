@@ -1,13 +1,13 @@
 """Plans one gang: its minimum as a whole or not at all, then as much of its surplus as there are hosts for.
 
 Members are placed by the planner like any pod, confined to the domain that is being tried. Domains are tried with
-rollback; members within a domain are not reordered.
+rollback. If none has room after some members had a host, all is tried again in the ways of `gang_retries`.
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
-from itertools import chain, islice
+from itertools import chain, islice, takewhile
 
 from msgspec.structs import replace
 
@@ -18,8 +18,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import DomainPath, Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.provisioning.gang_domains import MOST_DOMAINS, NEW_HOST, Confinement, GangDomains
+from dra_scheduling.provisioning.gang_retries import MOST_PROMOTED, PlanRetry, other_hosts, smaller_sizes
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
+from dra_scheduling.provisioning.new_hosts import LIMIT_REACHED
+from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.plan_rounds import Verdict, Verdicts
 from dra_scheduling.provisioning.plan_topology import PoolDomains
@@ -32,6 +35,7 @@ TRIES, TRIES_PER_MEMBER = 1_000, 50
 """After so many placements, no further domain is tried."""
 MAY_HELP = ClusterEvent.SUPPLY | ClusterEvent.MEMBERS | ClusterEvent.NODE | ClusterEvent.ROOM | ClusterEvent.DEVICES
 NOT_ON_ONE_NODE = Refusal(reason=NOT_PLANNED, message="it does not fit on one node with the others", wake=MAY_HELP)
+NOT_IN_ONE_DOMAIN = replace(NOT_ON_ONE_NODE, message="it does not fit in one domain with the others")
 MemberPlacer = Callable[[PendingPod, Confinement], Verdict]
 
 
@@ -39,8 +43,19 @@ class GangPlan:
     """The plan for some pending members of a job. Those that run, or wait for a NodeClaim, count as placed."""
 
     def __init__(
-        self, cluster: Cluster, hosts: Hosts, place: MemberPlacer, job: Job, pods: Sequence[PendingPod]
+        self,
+        cluster: Cluster,
+        hosts: Hosts,
+        place: MemberPlacer,
+        job: Job,
+        pods: Sequence[PendingPod],
+        limits: Limits | None = None,
     ) -> None:
+        self._limits = limits or Limits(cluster)
+        self._retry, self._first_host = PlanRetry(), len(hosts.all)
+        self._crowded_out: PendingPod | None = None
+        """The first member of this attempt that was refused after others had a host."""
+        self._has_met_limit = False
         self._cluster, self._hosts, self._place, self._job, self._pods = cluster, hosts, place, job, pods
         self._journal, self._domains = cluster.journal, GangDomains(cluster, hosts)
         self._counts: Counter[str] = cluster.jobs.counts(job)
@@ -64,12 +79,57 @@ class GangPlan:
     def run(self) -> Verdicts:
         """Return the verdict on each member. If the minimum has no hosts, the plan is as it was."""
         root = self._job.root
-        if not root.is_satisfied(self._counts) and not self._satisfy(root, Confinement()):
-            return dict.fromkeys(self._pods, self._failure(str(self._job.key)))
+        if not root.is_satisfied(self._counts) and not self._attempt(PlanRetry()):
+            # The other attempts are confined, so their obstacles would mislead.
+            failure = self._failure(str(self._job.key))
+            if self._crowded_out is None or not any(map(self._attempt, self._retries())):
+                return dict.fromkeys(self._pods, failure)
+        self._retry = PlanRetry(size=self._retry.size)
         self._refused.clear()
         self._extend(root, Confinement())
         failure = self._failure(f"its subgroup of {self._job.key}")
         return self._placed | {one: self._refused.get(one, failure) for one in self._pods if one not in self._placed}
+
+    def _attempt(self, retry: PlanRetry) -> bool:
+        self._retry, self._crowded_out, self._has_met_limit = retry, None, False
+        self._limits.opened_sizes.clear()
+        return self._satisfy(self._job.root, Confinement())
+
+    def _retries(self) -> Iterator[PlanRetry]:
+        """Yield further attempts, each by how the one before has failed."""
+        others = other_hosts(self._pods, self._values_of)
+        yield from self._variations(PlanRetry())
+        for retry in takewhile(lambda _: self._tries_left > 0, others):
+            yield retry
+            yield from self._variations(retry)
+
+    def _variations(self, failed: PlanRetry) -> Iterator[PlanRetry]:
+        """Yield the attempt with smaller nodes if it met a limit, and with the member first that it had no host for."""
+        for _ in range(MOST_PROMOTED + 1):
+            late = self._crowded_out
+            if late is None or self._tries_left <= 0:
+                return
+            sizes = smaller_sizes(self._limits.opened_sizes) if self._has_met_limit else ()
+            yield from (failed._replace(size=size) for size in sizes if self._tries_left > 0)
+            is_first = late.group == (failed.promoted or (self._first_member().group,))[0]
+            if is_first or len(failed.promoted) == MOST_PROMOTED:
+                return
+            yield (failed := failed._replace(promoted=(late.group, *failed.promoted)))
+
+    def _first_member(self) -> PendingPod:
+        return next(one for leaf in self._job.root.leaves() for one in self._pending.get(leaf.name, ()))
+
+    def _values_of(self, key: str) -> list[str]:
+        return [path[0] for path in self._paths(self._job.root, (key,), Confinement())]
+
+    def _turn(self, pods: Iterable[PendingPod]) -> int:
+        """Return when it is the turn of these members: promoted ones come first."""
+        promoted, groups = self._retry.promoted, {one.group for one in pods}
+        return next((turn for turn, group in enumerate(promoted) if group in groups), len(promoted))
+
+    def _members(self, group: MemberGroup) -> list[PendingPod]:
+        pods = [one for leaf in group.leaves() for one in self._pending.get(leaf.name, ())]
+        return sorted(pods, key=lambda one: self._turn((one,))) if self._retry.promoted else pods
 
     def _satisfy(self, group: MemberGroup, outer: Confinement) -> bool:
         """Place what the group lacks to its minimum, in the cheapest domain of the narrowest level that has one."""
@@ -94,7 +154,10 @@ class GangPlan:
         return min(costs, key=costs.__getitem__, default=None)
 
     def _fill(self, group: MemberGroup, where: Confinement) -> bool:
-        for child in group.children:
+        children: Sequence[MemberGroup] = group.children
+        if self._retry.promoted:
+            children = sorted(children, key=lambda child: self._turn(self._members(child)))
+        for child in children:
             if not group.is_satisfied(self._counts) and not child.is_satisfied(self._counts):
                 self._satisfy(child, self._settled(group, where))
         if not group.children:
@@ -126,7 +189,7 @@ class GangPlan:
         # With affinity or spread, one member may open a domain for another.
         while before < 0 or (topology.terms and before < len(self._placed)):
             before, refusals = len(self._placed), dict[object, Verdict]()
-            for asked in self._pending.get(leaf.name, ()):
+            for asked in self._members(leaf):
                 if asked in self._placed or self._counts[leaf.name] >= enough:
                     continue
                 kind = topology.group_of(asked)
@@ -138,8 +201,16 @@ class GangPlan:
 
     def _try(self, asked: PendingPod, where: Confinement) -> Verdict:
         self._tries_left -= 1
-        verdict = self._place(asked, where)
+        retry = self._retry
+        inside = where.within(retry.domain[:1], retry.domain[1:]) if retry.domain and asked in retry.tied else where
+        if inside is None:
+            return (NOT_IN_ONE_DOMAIN,)
+        first_host = self._first_host if retry.is_on_new_nodes else None
+        verdict = self._place(asked, inside._replace(first_host=first_host, size=retry.size))
         if not isinstance(verdict, Nomination):
+            if self._placed:
+                self._crowded_out = self._crowded_out or asked
+                self._has_met_limit |= any(one.reason == LIMIT_REACHED.reason for one in verdict)
             domain = ", ".join(f"{key}={value}" for key, value in where.labels if value and key != HOSTNAME_LABEL)
             about = f"pod {asked.pod.metadata.name}{f' in {domain}' if domain else ''}"
             self._note_obstacle(replace(verdict[0], message=f"{about}: {verdict[0].message}"), *verdict[1:])
@@ -183,7 +254,7 @@ class GangPlan:
         """Return the domains of the group's members if it has any; else those with room, then all that can grow."""
         if anchors := self._hosts_of(group):
             return list(self._domains.of_hosts(labels, anchors))
-        pods = [one for leaf in group.leaves() for one in self._pending.get(leaf.name, ())]
+        pods = self._members(group)
         made = (state.node.name for one in pods for _, state in self._cluster.nodes_made_for(one.pod))
         budget = self._hosts.context.budget
         roomy = (node for one in pods[:1] for node in self._cluster.statement().evaluate(one.pod_class, budget))

@@ -16,6 +16,7 @@ from dra_scheduling.inventory.replacements import is_replacement
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import Failure
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
 from dra_scheduling.provisioning.evaluate_host import evaluate_host
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.in_flight_nodeclaims import planned_nodes
@@ -59,9 +60,7 @@ class Hosts:
             cluster.placements.discount(uid)
         self.all: list[PlannedNode] = list(_emptying(cluster, situation))
         for host in planned_nodes(cluster, situation.in_flight):
-            # What has become a node has registered, whatever others of its type did.
-            failures = tuple(Failure) if host.spec.node is None else (Failure.DEVICES,)
-            backoffs = self._backoff_index.of(host.spec.table, failures)
+            backoffs = self._backoff_index.of(host.spec.table, _failures_ahead(cluster, host))
             if backoffs.every:
                 host.spec = msgspec.structs.replace(host.spec, backoffs=backoffs)
             self._remember_nominated(host)
@@ -214,6 +213,15 @@ def _common_features(cluster: Cluster) -> frozenset[str]:
     templates = inventory.templates() if cluster.features.has(OPTIONAL_NODE_OPERATIONS) else ()
     declared = [frozenset(one.declared_features) for pool in templates for one in inventory.table(pool).machines]
     return frozenset.intersection(*declared) if declared else frozenset()
+
+
+def _failures_ahead(cluster: Cluster, host: PlannedNode) -> tuple[Failure, ...]:
+    """Return what the machine may still fail at: what it has done stays done, whatever others of its type did."""
+    if host.spec.node is not None:
+        return (Failure.DEVICES,)
+    claim = cluster.inventory.claims.get(host.spec.name)
+    launched = None if claim is None else claim.condition(LAUNCHED)
+    return (Failure.REGISTRATION, Failure.DEVICES) if launched is not None and launched.is_true else tuple(Failure)
 
 
 def _emptying(cluster: Cluster, situation: PendingChanges) -> Iterator[PlannedNode]:

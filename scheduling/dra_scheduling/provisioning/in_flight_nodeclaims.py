@@ -8,6 +8,7 @@ from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineOffering, MachineTable, PoolTemplate, nominees_of
+from dra_scheduling.inventory.delegation import is_delegated
 from dra_scheduling.inventory.machine import machine_of_node
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
@@ -32,8 +33,8 @@ def is_in_flight(cluster: Cluster, claim: NodeClaim) -> bool:
     if claim.metadata.is_deleting or has_failed(claim):
         return False
     state = cluster.node_of(claim)
-    if state is None:
-        # The node of one that was initialized has gone.
+    if state is None or NODE_POOL_LABEL not in state.node.metadata.labels:
+        # A real kubelet brings no labels of ours: registration does. The node of one that was initialized has gone.
         return not any(one.type == INITIALIZED and one.is_true for one in claim.status.conditions)
     return state.node.is_being_set_up
 
@@ -83,7 +84,9 @@ def has_failed(claim: NodeClaim) -> bool:
 
 def was_never_launched(claim: NodeClaim) -> bool:
     """Whether no machine was to be had for the NodeClaim."""
-    return any(one.type == LAUNCHED and one.status == "False" for one in claim.status.conditions)
+    # Karpenter says so by deleting it.
+    is_refused = is_delegated(claim) and claim.metadata.is_deleting and not claim.status.provider_id
+    return is_refused or any(one.type == LAUNCHED and one.status == "False" for one in claim.status.conditions)
 
 
 def has_no_machine(claim: NodeClaim) -> bool:
@@ -121,7 +124,8 @@ def _age(claim: NodeClaim) -> tuple[bool, str, str]:
 
 def _host(cluster: Cluster, claim: NodeClaim, template: PoolTemplate, state: NodeState | None) -> PlannedNode | None:
     table = cluster.inventory.table(template)
-    labels = claim.metadata.labels if state is None else state.node.metadata.labels
+    # A cloud may call the machine otherwise than the InstanceType that promises its devices.
+    labels = claim.metadata.labels if state is None else state.node.metadata.labels | claim.metadata.labels
     chosen = labels.get(INSTANCE_TYPE_LABEL)
     if chosen is not None:
         machine = next(table.members(table.named((chosen,))), None)

@@ -32,7 +32,7 @@ class KnownHosts:
         """Return a host for this variant of the pod. One without devices comes first if the pod needs none."""
         self._hosts.replay_for(asked)
         hosts, context, variant = self._hosts.all, self._hosts.context, asked.variants[number]
-        first = self._first_open(asked, variant) if context.topology.terms else 0
+        first = max(self._first_open(asked, variant) if context.topology.terms else 0, tried.first_host)
         for is_plain in (None,) if asked.pod_class.has_devices else (True, False):
             for place in range(max(first, tried.next_host.get((number, is_plain), 0)), len(hosts)):
                 host = hosts[place]

@@ -54,9 +54,10 @@ def _called(who: Sequence[RefusalSource]) -> str:
 class TriedHosts:
     """What pods of one group found out about hosts, by variant: how many of the hosts in order refused them."""
 
-    __slots__ = ("next_host", "refusals")
+    __slots__ = ("first_host", "next_host", "refusals")
 
-    def __init__(self) -> None:
+    def __init__(self, first_host: int = 0) -> None:
+        self.first_host = first_host
         self.next_host: dict[tuple[int, bool | None], int] = {}
         self.refusals: dict[tuple[int, RefusalSource], Refusal] = {}
 

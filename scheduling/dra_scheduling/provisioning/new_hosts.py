@@ -1,6 +1,7 @@
 """The NodeClaims that NodePools could add to a plan, within their limits, reservations and back-offs."""
 
 from itertools import product
+from math import inf
 
 import msgspec
 
@@ -10,7 +11,7 @@ from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.evaluate_host import evaluate_host, unsuited
 from dra_scheduling.provisioning.evaluate_new_host import evaluate_new_host
-from dra_scheduling.provisioning.host_labels import pinned
+from dra_scheduling.provisioning.host_labels import HostLabels, pinned
 from dra_scheduling.provisioning.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.merge_refusals import NOT_FOR_THE_POD
@@ -21,9 +22,15 @@ from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.reserved_capacity import LeftOffers, ReservedCapacity
+from dra_scheduling.provisioning.who_provisions import may_plan_in
 
 NO_INSTANCE_TYPE = Refusal(
     reason="NoInstanceType", message="it has no instance types", wake=ClusterEvent.SUPPLY | ClusterEvent.NODE
+)
+FOR_KARPENTER = Refusal(
+    reason="PlannedByKarpenter",
+    message="Karpenter plans its nodes for pods without DRA or gang",
+    wake=ClusterEvent.SUPPLY | ClusterEvent.CLASSES,
 )
 LIMIT_REACHED = Refusal(
     reason="LimitReached", message="its limits are reached", wake=ClusterEvent.SUPPLY | ClusterEvent.NODE
@@ -58,6 +65,18 @@ class NewHosts:
         # What its DaemonSets were given is free again: the host is not to be.
         journal.rollback(point)
         return refusal
+
+    def price_alone(self, asked: PendingPod) -> float:
+        """Return the price of the new node that the pod would get by itself, infinity without one."""
+        context = self._hosts.local_context
+        point, context.effort.of_pod = len(context.journal), 0
+        for variant, template in product(asked.variants, self._cluster.inventory.templates()):
+            host = self._new_host(template, asked, variant)
+            found = evaluate_new_host(host, asked, variant, context) if isinstance(host, PlannedNode) else host
+            context.journal.rollback(point)
+            if isinstance(host, PlannedNode) and isinstance(found, HostPlacement):
+                return HostLabels(host.spec, found.requirements, found.types).price
+        return inf
 
     def reachable(self, asked: PendingPod, key: str) -> set[str]:
         """Return the values of a label under which the pod could get a new node, if affinity and spread allowed it."""
@@ -108,6 +127,8 @@ class NewHosts:
         return msgspec.structs.replace(refusal, message=f"{refusal.message}, and {told}")
 
     def _new_host(self, template: PoolTemplate, asked: PendingPod, variant: Variant) -> PlannedNode | Refusal:
+        if not may_plan_in(self._cluster, template, asked.pod):
+            return FOR_KARPENTER
         table, used_up, places = self._reserved.left(template, self._hosts.all)
         spec = HostSpec(
             name=self._free_name(template, asked.pod),

@@ -6,11 +6,11 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.requirements import Requirement
+from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import BYTE_RESOURCES, CPU, HUGEPAGES_PREFIX
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Nominee, PoolTemplate
-from dra_scheduling.inventory.nominations import NOMINATED_PODS, REQUESTED_DRIVERS, nominees_of, nominees_text
+from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominee_annotations, nominees_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimResources, NodeClaimSpec, NodeRequirement
 from dra_scheduling.model.nodepools import NodePool
@@ -73,7 +73,7 @@ def written(node: PlannedNode, template: PoolTemplate, drivers: Iterable[str]) -
         metadata=meta,
         spec=NodeClaimSpec(
             node_class_ref=spec.node_class_ref,
-            requirements=_requirements(node),
+            requirements=requirements_of(node, node.types, node.requirements),
             resources=NodeClaimResources(requests=quantities(node.used)),
             taints=spec.taints,
             startup_taints=spec.startup_taints,
@@ -104,16 +104,17 @@ def _quantity(name: str, amount: int) -> Quantity:
 
 def _notes(nominees: Iterable[Nominee], drivers: Iterable[str]) -> dict[str, str]:
     listed = ",".join(sorted(drivers))
-    return {NOMINATED_PODS: nominees_text(nominees)} | ({REQUESTED_DRIVERS: listed} if listed else {})
+    return nominee_annotations(nominees) | ({REQUESTED_DRIVERS: listed} if listed else {})
 
 
-def _requirements(node: PlannedNode) -> tuple[NodeRequirement, ...]:
+def requirements_of(node: PlannedNode, among: int, requirements: Requirements) -> tuple[NodeRequirement, ...]:
+    """Return the `spec.requirements` of the node, if it is one of these types."""
     least = dict(node.spec.min_values)
-    cheapest = node.spec.table.by_price(node.types, node.requirements)
+    cheapest = node.spec.table.by_price(among, requirements)
     most = max(MOST_TYPES, least.get(INSTANCE_TYPE_LABEL, 0))
     # With other minValues a cut could leave too few values of their labels.
     names = [machine.name for machine in (cheapest if set(least) - {INSTANCE_TYPE_LABEL} else cheapest[:most])]
-    by_key = dict(node.requirements.by_key)
+    by_key = dict(requirements.by_key)
     by_key.pop(INSTANCE_TYPE_LABEL, None)
     found = [one for key in sorted(by_key) for one in _in_words(by_key[key], least.get(key))]
     types = NodeRequirement(
@@ -133,7 +134,9 @@ def _in_words(requirement: Requirement, least: int | None) -> list[NodeRequireme
     if values:
         found.append(NodeRequirement(key=key, operator="NotIn", values=values, min_values=least))
     if requirement.above is not None:
-        found.append(NodeRequirement(key=key, operator="Gt", values=(str(requirement.above),), min_values=least))
+        # The CRD takes no negative bound, and no label is negative.
+        operator, bound = ("Gt", requirement.above) if requirement.above >= 0 else ("Gte", 0)
+        found.append(NodeRequirement(key=key, operator=operator, values=(str(bound),), min_values=least))
     if requirement.below is not None:
         found.append(NodeRequirement(key=key, operator="Lt", values=(str(requirement.below),), min_values=least))
     if not found and not requirement.may_be_absent:

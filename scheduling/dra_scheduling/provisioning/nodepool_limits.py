@@ -2,6 +2,7 @@
 
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.selections import SelectorText, selection, wish
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
@@ -22,12 +23,15 @@ class Limits:
     the latter two count devices.
     """
 
-    __slots__ = ("_cluster", "_counts", "_left", "_without", "_without_nodes")
+    __slots__ = ("_cluster", "_counts", "_left", "_sizes", "_without", "_without_nodes", "opened_sizes")
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._left: dict[str, dict[str, int]] = {}
         self._counts: dict[tuple[str, str], int] = {}
+        self._sizes: dict[tuple[str, MachineTable], list[float]] = {}
+        self.opened_sizes: set[float] = set()
+        """The sizes that the NodeClaims of limited pools could have when they were decided."""
         self._without: Limits | None = None
         self._without_nodes: frozenset[str] = frozenset()
 
@@ -53,10 +57,30 @@ class Limits:
         """Count a NodeClaim that was decided; the journal gets the inverse."""
         if template.limits:
             left = self.left_of(template, host.spec.table)
+            sizes = self._sizes_of(template, host.spec.table)
+            self.opened_sizes.update(sizes[number] for number in members(host.types))
             before = dict(left)
             journal.note(lambda: left.update(before))
             for name, amount in self._most_of(template, host.spec.table, host.types).items():
                 left[name] -= amount
+
+    def _sizes_of(self, template: PoolTemplate, table: MachineTable) -> list[float]:
+        """Return the size of each machine: the parts of the pool's limits that it takes, summed up."""
+        key, limits = (template.name, table), template.limits.items()
+        if key not in self._sizes:
+            self._sizes[key] = [
+                sum(self._amount(one, name) / most for name, most in limits if most) for one in table.machines
+            ]
+        return self._sizes[key]
+
+    def no_larger(self, template: PoolTemplate, host: PlannedNode, size: float) -> int:
+        """Return the types of a new host up to that size; without any, the smallest. Enough choice is always left."""
+        sizes = self._sizes_of(template, host.spec.table)
+        for most in sorted({max(sizes[number], size) for number in members(host.types)}):
+            types = sum(1 << number for number in members(host.types) if sizes[number] <= most)
+            if host.has_choice(types, host.requirements):
+                return types
+        return host.types
 
     def left_of(self, template: PoolTemplate, table: MachineTable) -> dict[str, int]:
         """Return how much of each limited resource is left, in base units."""
@@ -80,11 +104,12 @@ class Limits:
 
     def _amounts_of(self, template: PoolTemplate, claim: NodeClaim, table: MachineTable) -> dict[str, int]:
         types = table.named(self._chosen(claim))
-        if types:
-            return self._most_of(template, table, types)
-        # Its type is not there any more: what it says of itself has to do.
-        said = {**in_base_units(claim.status.capacity.items()), NODES: 1}
-        return {name: amount for name, amount in said.items() if name in template.limits}
+        known = self._most_of(template, table, types)
+        if types and not template.is_delegated:
+            return known
+        # Its type is gone, or Karpenter has chosen among types that no InstanceType describes.
+        said = {**in_base_units((claim.status.capacity or claim.spec.resources.requests).items()), NODES: 1}
+        return {name: max(amount, said.get(name, 0)) for name, amount in known.items()}
 
     def _chosen(self, claim: NodeClaim) -> tuple[str, ...]:
         label = claim.metadata.labels.get(INSTANCE_TYPE_LABEL)

@@ -14,18 +14,23 @@ from dra_scheduling.inventory import MachineTable
 from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, FailedOffering, Failure, InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own
-from dra_scheduling.nodeclaims.launch_failures import failed, has_failed, in_offerings
+from dra_scheduling.nodeclaims.launch_failures import FIRST_PAUSE, failed, has_failed, in_offerings
 
 MOST_NAMED = 3
-REASONS = {Failure.REGISTRATION: "NodesNotRegistered", Failure.DEVICES: "DevicesNotPublished"}
+REASONS = {
+    Failure.LAUNCH: "NodesNotLaunched",
+    Failure.REGISTRATION: "NodesNotRegistered",
+    Failure.DEVICES: "DevicesNotPublished",
+}
 """What pods are told, the worst first."""
-DEEDS = {Failure.REGISTRATION: "become nodes", Failure.DEVICES: "publish their devices"}
+DEEDS = {Failure.LAUNCH: "launch", Failure.REGISTRATION: "become nodes", Failure.DEVICES: "publish their devices"}
 
 
 class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
     """A machine of a table, as a bit, that rests because others like it have failed.
 
     `until` is RFC 3339 text, empty while its type does not say so yet. Without an `offering` it holds for all.
+    `answer` is what the provider said of a launch.
     """
 
     machine: int
@@ -33,6 +38,7 @@ class TypeBackoff(msgspec.Struct, frozen=True, kw_only=True):
     failure: Failure
     until: str
     offering: FailedOffering | None = None
+    answer: str = ""
 
     @property
     def term(self) -> tuple[Requirement, ...]:
@@ -86,6 +92,10 @@ class BackoffIndex:
         """The failed NodeClaims by instance type; not needed by a what-if whose pods all fit on existing nodes."""
         found: dict[tuple[Failure, str], list[NodeClaim]] = {}
         for claim in self._cluster.inventory.claims.values():
+            deleted = seconds_of(claim.metadata.deletion_timestamp)
+            if deleted and deleted + FIRST_PAUSE <= self._now:
+                # It was counted before it was deleted, and a machine may take for ever to go.
+                continue
             for failure in REASONS:
                 if is_own(claim) and has_failed(claim, failure):
                     kind = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
@@ -99,22 +109,27 @@ class BackoffIndex:
             value = self._cluster.inventory.instance_type(machine.instance_type)
             if value is not None:
                 backoffs += (
-                    TypeBackoff(machine=1 << number, name=value.name, failure=failure, until=until, offering=offering)
+                    TypeBackoff(
+                        machine=1 << number, name=value.name, failure=failure, until=until, offering=one, answer=answer
+                    )
                     for failure in failures
-                    for until, offerings in self._backoffs_of(value, failure)
-                    for offering in _short_of_all(offerings, value) or (None,)
+                    for until, offerings, answer in self._backoffs_of(value, failure)
+                    for one in _short_of_all(offerings, value) or (None,)
                 )
         return TypeBackoffs(tuple(backoffs))
 
-    def _backoffs_of(self, value: InstanceType, failure: Failure) -> Iterator[tuple[str, tuple[FailedOffering, ...]]]:
+    def _backoffs_of(
+        self, value: InstanceType, failure: Failure
+    ) -> Iterator[tuple[str, tuple[FailedOffering, ...], str]]:
         until = value.status.row(failure)[1]
         if until and seconds_of(until) > self._now:
-            yield time_of(seconds_of(until)), value.status.failed_offerings(failure)
+            answer = value.status.launch_failure_message if failure is Failure.LAUNCH else ""
+            yield time_of(seconds_of(until)), value.status.failed_offerings(failure), answer
         # That a machine failed is written first, and what it means for its type then.
         for claim in self._failed.get((failure, value.instance_type), ()):
             change = failed(value, claim, failure, time_of(self._now))
             if change is not None and value.belongs_to(claim.spec.node_class_ref.name):
-                yield "", change.offerings
+                yield "", change.offerings, change.message
 
 
 def _short_of_all(offerings: tuple[FailedOffering, ...], value: InstanceType) -> tuple[FailedOffering, ...]:
@@ -132,7 +147,7 @@ def refusal_of(backed_off: Iterable[TypeBackoff], who: str) -> Refusal:
 
 
 def _is_for_all(backoff: TypeBackoff) -> bool:
-    return backoff.failure is Failure.REGISTRATION
+    return backoff.failure is not Failure.DEVICES
 
 
 def _deeds(backed_off: tuple[TypeBackoff, ...]) -> str:
@@ -140,11 +155,13 @@ def _deeds(backed_off: tuple[TypeBackoff, ...]) -> str:
 
 
 def _end(backed_off: tuple[TypeBackoff, ...]) -> str:
-    """Return where machines are backed off and when the first is tried again: at the later of two ends."""
+    """Return where machines are backed off, when the first is tried again (the later of two ends), and why."""
     ends: dict[int, str] = {}
     for one in backed_off:
         ends[one.machine] = max(one.until, ends.get(one.machine, ""))
     known = [end for end in ends.values() if end]
     offerings = [one.offering for one in backed_off if one.offering is not None]
     where = in_offerings(offerings) if len(offerings) == len(backed_off) else ""
-    return f"{where}, tried again at {min(known)}" if known else where
+    when = f", tried again at {min(known)}" if known else ""
+    why = next((f" ({one.answer})" for one in reversed(backed_off) if one.answer), "")
+    return f"{where}{when}{why}"

@@ -37,7 +37,7 @@ class PendingChanges(msgspec.Struct, frozen=True, kw_only=True):
 
         `recovering` nodes are about to get devices back, and are asked like those that pods leave.
         """
-        flying = in_flight(cluster)
+        flying = tuple(one for one in in_flight(cluster) if not cluster.inventory.is_karpenters(one))
         leaving = [pod for pod in cluster.placements.pods.values() if _is_going(pod, overdue)]
         closed = frozenset(_leaving_nodes(cluster))
         going = frozenset(pod.metadata.uid for pod in (*leaving, *_moving(cluster, flying, closed)))

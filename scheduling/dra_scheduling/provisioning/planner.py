@@ -2,15 +2,18 @@
 
 The order of hosts is fixed; within one kind the first that takes the pod wins, so that nodes are filled before new ones
 are made. Pods of one class are planned together: a host that refused one of them is not asked again, since a plan only
-ever adds to it. That holds until affinity or spread opens a domain to them.
+ever adds to it. That holds until affinity or spread opens a domain to them. Where smaller nodes would be cheaper
+than the filled ones, further plans are made with those, and the cheapest wins.
 """
 
 from collections.abc import Generator, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import takewhile
+from math import inf
 from typing import cast
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
@@ -21,17 +24,20 @@ from dra_scheduling.fit.taint_toleration import AVOIDING_EFFECT
 from dra_scheduling.inventory import PoolTemplate
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.cheaper_nodes import Joined, Parts, cheaper_parts, price_of
+from dra_scheduling.provisioning.delegated_nodeclaims import delegated
 from dra_scheduling.provisioning.existing_nodes import ExistingNodes
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.provisioning.gang_domains import NEW_HOST, Confinement
 from dra_scheduling.provisioning.gang_plan import NOT_ON_ONE_NODE, GangPlan
+from dra_scheduling.provisioning.host_labels import HostLabels
 from dra_scheduling.provisioning.host_spec import Origin
 from dra_scheduling.provisioning.hosts import Hosts
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
 from dra_scheduling.provisioning.known_hosts import KnownHosts
 from dra_scheduling.provisioning.loop_guard import awaits_tainted_node, would_repeat_failure
 from dra_scheduling.provisioning.merge_refusals import NODE_POOL, RefusalSource, TriedHosts
-from dra_scheduling.provisioning.new_hosts import NewHosts
+from dra_scheduling.provisioning.new_hosts import FOR_KARPENTER, LIMIT_REACHED, NewHosts
 from dra_scheduling.provisioning.nodeclaim_builder import extended, written
 from dra_scheduling.provisioning.nodepool_limits import Limits
 from dra_scheduling.provisioning.pending_changes import PendingChanges
@@ -41,7 +47,6 @@ from dra_scheduling.provisioning.plan_topology import PoolDomains
 from dra_scheduling.provisioning.planned_charges import within_limits
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlannedNode
 from dra_scheduling.provisioning.planned_terms import BLOCKS_PLANNED_POD
-from dra_scheduling.provisioning.pod_requirements import Variant
 from dra_scheduling.provisioning.provisioning_result import (
     Nomination,
     ProvisioningResult,
@@ -49,13 +54,15 @@ from dra_scheduling.provisioning.provisioning_result import (
     unplaced,
     unusable_pools,
 )
-from dra_scheduling.provisioning.waiting_gangs import early_members, gang_of, in_turns
+from dra_scheduling.provisioning.waiting_gangs import early_members, gang_of, gangs_of, in_turns
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable
 from dra_scheduling.volumes.pod_volumes import with_claim_names
 
 NO_NODE_POOL = Refusal(
     reason="NoNodePool", message="there is no NodePool that could make one", wake=ClusterEvent.SUPPLY
 )
+ANYWHERE = Confinement()
+MOST_CHEAPER_PLANS = 3
 
 
 class PlanOptions(msgspec.Struct, frozen=True, kw_only=True):
@@ -83,9 +90,7 @@ def plan(cluster: Cluster, pods: Iterable[Pod], options: PlanOptions = DEFAULT_O
 
     Pods that a NodeClaim was made for already keep it for as long as it can serve them.
     """
-    with cluster.statement() as statement:
-        options.expected.assume(statement)
-        return Planner(cluster, options).run(pods)
+    return _finished(plan_in_steps(cluster, pods, options))
 
 
 def plan_in_steps(
@@ -95,9 +100,39 @@ def plan_in_steps(
 
     The cluster must not change meanwhile.
     """
+    pods = tuple(pods)
     with cluster.statement() as statement:
         options.expected.assume(statement)
-        return (yield from Planner(cluster, options).run_in_steps(pods))
+        planner = Planner(cluster, options)
+        first = yield from planner.run_in_steps(pods)
+        parts = planner.cheaper_parts()
+        if not parts:
+            return first
+        price = price_of(planner.opened)
+    best, size, questions, steps = first, inf, first.questions, first.search_steps
+    for _ in range(MOST_CHEAPER_PLANS):
+        with cluster.statement() as statement:
+            options.expected.assume(statement)
+            planner = Planner(cluster, options, parts=parts, part_size=size)
+            other = yield from planner.run_in_steps(pods)
+            serves_all = {one.pod.key for one in other.nominations} >= {one.pod.key for one in first.nominations}
+            if serves_all and price_of(planner.opened) < price:
+                best, price = other, price_of(planner.opened)
+            questions, steps = questions + other.questions, steps + other.search_steps
+            if size and planner.has_met_limit:
+                # A NodeClaim counts against limits as its largest type, so the parts keep only their smallest.
+                size = 0.0
+            elif planner.has_met_limit or not (parts := planner.cheaper_parts()):
+                break
+    return msgspec.structs.replace(best, questions=questions, search_steps=steps)
+
+
+def _finished(steps: Generator[int, None, ProvisioningResult]) -> ProvisioningResult:
+    while True:
+        try:
+            next(steps)
+        except StopIteration as end:
+            return cast("ProvisioningResult", end.value)
 
 
 def provision(cluster: Cluster, pods: Iterable[Pod], options: PlanOptions = DEFAULT_OPTIONS) -> ProvisioningResult:
@@ -120,7 +155,15 @@ class Planner:
         options: PlanOptions,
         situation: PendingChanges | None = None,
         limits: Limits | None = None,
+        parts: Parts | None = None,
+        part_size: float = inf,
     ) -> None:
+        self._parts, self._part_size = parts or {}, part_size
+        self._part_hosts: dict[Hashable, str] = {}
+        self._on_new_nodes: dict[str, Joined] = {}
+        self._prices_alone: dict[Hashable, float] = {}
+        self.has_met_limit = False
+        """Whether the limit of a NodePool has kept one of the `parts` from a node of its own."""
         self._cluster = cluster
         self._options = options
         self._situation = situation or PendingChanges.of(cluster, options.overdue, options.expected.nodes)
@@ -142,12 +185,7 @@ class Planner:
 
     def run(self, pods: Iterable[Pod]) -> ProvisioningResult:
         """Return the plan for these pods, the largest of one priority first."""
-        steps = self.run_in_steps(pods)
-        while True:
-            try:
-                next(steps)
-            except StopIteration as end:
-                return cast("ProvisioningResult", end.value)
+        return _finished(self.run_in_steps(pods))
 
     def run_in_steps(self, pods: Iterable[Pod]) -> Generator[int, None, ProvisioningResult]:
         """Yield the search steps of each pod, 1 at least, and return what `run` does."""
@@ -210,9 +248,16 @@ class Planner:
         """The NodeClaims that the plan would make, in order."""
         return tuple(host for host in self._hosts.all if host.spec.name in self._opened)
 
+    def cheaper_parts(self) -> Parts:
+        """Return the `parts` for another plan of the same pods, if that is likely to be cheaper."""
+        return cheaper_parts(self.opened, self._on_new_nodes, self._cluster.inventory)
+
     def write(self, host: PlannedNode) -> NodeClaim:
         """Return the NodeClaim that one of `opened` is to be."""
-        return written(host, self._opened[host.spec.name], self._hosts.drivers_of(host))
+        template, drivers = self._opened[host.spec.name], self._hosts.drivers_of(host)
+        if template.is_delegated:
+            return delegated(host, template, drivers, (job.key for job in gangs_of(self._cluster, host.pods)))
+        return written(host, template, drivers)
 
     def place(self, asked: PendingPod) -> Verdict:
         """Return where the pod is planned from now on, or what every host has against it."""
@@ -231,7 +276,8 @@ class Planner:
             if job is None:
                 yield from self._place_in_steps(members, verdicts)
             else:
-                verdicts.update(GangPlan(self._cluster, self._hosts, self._place_member, job, members).run())
+                gang = GangPlan(self._cluster, self._hosts, self._place_member, job, members, self._limits)
+                verdicts.update(gang.run())
                 yield
 
     def _place_member(self, member: PendingPod, where: Confinement) -> Verdict:
@@ -243,15 +289,26 @@ class Planner:
         if refusal := self._topology.undecided(asked) or self._waits(asked):
             return (refusal,)
         if where.host is not None:
-            return self._on_one_host(asked, where.host)
+            return self._on_one_host(asked, where.host, where.size)
         made = (self._existing.take_on(state.node.name, asked) for _, state in self._cluster.nodes_made_for(asked.pod))
-        host = next(filter(None, made), None) or self._existing.take(asked)
-        return Nomination(pod=asked.pod, node=host.spec.name) if host else self._on_any_host(asked)
+        host = next(filter(None, made), None) or (self._existing.take(asked) if where.first_host is None else None)
+        return Nomination(pod=asked.pod, node=host.spec.name) if host else self._on_any_host(asked, where)
 
-    def _on_one_host(self, asked: PendingPod, name: str) -> Verdict:
+    def _with_its_part(self, asked: PendingPod, size: float) -> Nomination | None:
+        part = self._parts[asked.pod.metadata.uid]
+        found = self._on_one_host(asked, self._part_hosts.get(part, NEW_HOST), min(size, self._part_size))
+        if not isinstance(found, Nomination):
+            self.has_met_limit |= any(one.reason == LIMIT_REACHED.reason for one in found)
+            return None
+        if part not in self._part_hosts:
+            self._cluster.journal.note_private(self._part_hosts.popitem)
+            self._part_hosts[part] = found.node_claim
+        return found
+
+    def _on_one_host(self, asked: PendingPod, name: str, size: float) -> Verdict:
         if name == NEW_HOST:
             tried = TriedHosts()
-            new = (self._on_new_host(asked, number, variant, tried) for number, variant in enumerate(asked.variants))
+            new = (self._on_new_host(asked, number, tried, size) for number in range(len(asked.variants)))
             return next(filter(None, new), None) or tried.merge() or (NO_NODE_POOL,)
         if found := self._known.named(name, asked):
             return self._take(asked, *found)
@@ -303,20 +360,23 @@ class Planner:
         limited = within_limits(self._cluster, asked, self._situation.replanning)
         return (limited,) if isinstance(limited, Refusal) else self._on_any_host(limited)
 
-    def _on_any_host(self, asked: PendingPod) -> Verdict:
+    def _on_any_host(self, asked: PendingPod, where: Confinement = ANYWHERE) -> Verdict:
         topology = self._topology
         self._hosts.context.effort.of_pod = 0
         if asked.domains or asked.pod.metadata.uid in self._options.existing:
             if undecided := topology.undecided(asked):
                 return (undecided,)
-            if host := self._existing.take(asked):
+            if where.first_host is None and (host := self._existing.take(asked)):
                 return Nomination(pod=asked.pod, node=host.spec.name)
-        tried = self._tried.setdefault((topology.group_of(asked), topology.state_for(asked)), TriedHosts())
+        if asked.pod.metadata.uid in self._parts and (found := self._with_its_part(asked, where.size)):
+            return found
+        key = topology.group_of(asked), topology.state_for(asked), where.first_host
+        tried = self._tried.setdefault(key, TriedHosts(where.first_host or 0))
         self._hosts.context.journal.note_private(tried.setter())
         for number, variant in enumerate(asked.variants):
             if not variant.avoids and not self._is_avoiding:
                 continue
-            found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, variant, tried)
+            found = self._on_known_host(asked, number, tried) or self._on_new_host(asked, number, tried, where.size)
             if found is not None:
                 return found
         told = (
@@ -335,11 +395,15 @@ class Planner:
                 return self._take(asked, *found)
         return None
 
-    def _on_new_host(self, asked: PendingPod, number: int, variant: Variant, tried: TriedHosts) -> Nomination | None:
-        journal = self._cluster.journal
+    def _on_new_host(self, asked: PendingPod, number: int, tried: TriedHosts, size: float) -> Nomination | None:
+        journal, variant = self._cluster.journal, asked.variants[number]
         for template in self._cluster.inventory.templates():
+            # Karpenter would remove a replacement as empty while the old node is still checked and drained.
+            if template.is_delegated and self._situation.candidates:
+                continue
             source = RefusalSource(NODE_POOL, template.name)
-            if (number, source) in tried.refusals:
+            # That a lone pod is left to Karpenter says nothing of a gang's member of the same class.
+            if tried.refusals.get((number, source), FOR_KARPENTER) is not FOR_KARPENTER:
                 continue
             found = self.new_hosts.propose(template, asked, variant)
             if isinstance(found, Refusal):
@@ -350,23 +414,42 @@ class Planner:
             journal.note_private(self._opened.popitem)
             self._opened[host.spec.name] = template
             nomination = self._take(asked, host, placement)
+            if size < inf and template.limits:
+                host.narrow(self._limits.no_larger(template, host, size), host.requirements, self._hosts.context)
+                host.count(asked, self._hosts.context)
             host.is_plain = not host.types & ~host.spec.table.plain
             self._limits.opened(template, host, journal)
             return nomination
         return None
 
     def _take(self, asked: PendingPod, host: PlannedNode, placement: HostPlacement) -> Nomination:
-        context = self._hosts.context
+        context, alone = self._hosts.context, self._price_alone(asked, host, placement)
         host.reserve(asked, placement, context)
         host.is_full = not host.has_room_for(self._least)
         self._hosts.placed(host, asked, placement)
         if host.spec.origin is Origin.THERE:
             return Nomination(pod=asked.pod, node=host.spec.name)
-        if host.spec.origin is not Origin.NEW:
+        if host.spec.origin is Origin.NEW:
+            self._on_new_nodes[asked.pod.metadata.uid] = Joined.of(asked, host, placement.need, alone)
+        else:
             joined = self._joined.setdefault(host.spec.name, [])
             context.journal.note_private(joined.pop)
             joined.append(asked.pod)
         return Nomination(pod=asked.pod, node_claim=self._hosts.claim_name(host))
+
+    def _price_alone(self, asked: PendingPod, host: PlannedNode, placement: HostPlacement) -> float:
+        """Return what a node of its own costs a pod with claims, if sharing makes the new host dearer; else infinity.
+
+        This cannot be asked later, when the pod's claims have their devices.
+        """
+        if placement.allotment is None or host.spec.origin is not Origin.NEW or not host.pods:
+            return inf
+        first = self._on_new_nodes[host.pods[0].metadata.uid]
+        if asked.group not in self._prices_alone:
+            if HostLabels(host.spec, placement.requirements, placement.types).price <= first.price:
+                return inf
+            self._prices_alone[asked.group] = self.new_hosts.price_alone(asked)
+        return self._prices_alone[asked.group]
 
     def joined(self) -> Iterator[NodeClaim]:
         """Yield the NodeClaims on their way that take more pods than they name, as they are to be."""
@@ -393,3 +476,6 @@ def _least_of(asked: Iterable[PendingPod]) -> Mapping[str, int]:
     """Return what each of these pods takes at least."""
     requests = [one.pod_class.requests for one in asked]
     return {name: min((one.get(name) for one in requests), default=0) for name in (CPU, "memory", PODS)}
+
+
+keep_old_names(__name__)

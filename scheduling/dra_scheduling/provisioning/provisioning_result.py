@@ -60,13 +60,12 @@ def unusable_pools(cluster: Cluster, asked: PendingPod) -> tuple[Refusal, ...]:
     """Return why NodePools that the pod wants its node from make none; nothing where it leaves the choice."""
     usable = {template.name for template in cluster.inventory.templates()}
     names = [name for name in _wanted(asked) if name not in usable]
-    return tuple(_refusal(name, cluster.inventory.pools.get(name)) for name in names[:MOST_TOLD])
+    return tuple(_refusal(cluster, name) for name in names[:MOST_TOLD])
 
 
 def pools_without_nodes(cluster: Cluster) -> tuple[Refusal, ...]:
     """Return why no NodePool of the cluster makes nodes for pods, where there are NodePools but none that does."""
-    pools = sorted(cluster.inventory.pools.items())
-    return tuple(_refusal(name, pool) for name, pool in pools[:MOST_TOLD])
+    return tuple(_refusal(cluster, name) for name in sorted(cluster.inventory.pools)[:MOST_TOLD])
 
 
 def _wanted(asked: PendingPod) -> Iterator[str]:
@@ -77,13 +76,13 @@ def _wanted(asked: PendingPod) -> Iterator[str]:
             yield from sorted(one.values)
 
 
-def _refusal(name: str, pool: NodePool | None) -> Refusal:
-    return Refusal(reason="NodePoolNotUsable", message=f"NodePool {name}: {_why(pool)}", wake=ClusterEvent.SUPPLY)
+def _refusal(cluster: Cluster, name: str) -> Refusal:
+    pool = cluster.inventory.pools.get(name)
+    why = "there is none of that name, or it cannot be read" if pool is None else _why(cluster, pool)
+    return Refusal(reason="NodePoolNotUsable", message=f"NodePool {name}: {why}", wake=ClusterEvent.SUPPLY)
 
 
-def _why(pool: NodePool | None) -> str:
-    if pool is None:
-        return "there is none of that name, or it cannot be read"
+def _why(cluster: Cluster, pool: NodePool) -> str:
     if pool.metadata.is_deleting:
         return "it is being deleted"
     faults = pool_faults(pool)
@@ -94,5 +93,7 @@ def _why(pool: NodePool | None) -> str:
         return f"it is not valid: {said.message or said.reason}"
     if pool.spec.replicas is not None:
         return "it has a fixed number of nodes and makes none for pods"
+    if cluster.inventory.is_delegated(pool):
+        return "Karpenter does not say that it is ready"
     group = pool.spec.template.spec.node_class_ref.group
     return f"its nodes are made by somebody else, its node class is of group {group}"

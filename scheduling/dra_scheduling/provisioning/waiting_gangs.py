@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.jobs.job import Job, JobKey
@@ -9,6 +11,8 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.in_flight_nodeclaims import keeper_of
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+
+NEEDS_VICTIMS = "dra-scheduler.dev/needs-victims"
 
 
 def gang_of(cluster: Cluster, pod: Pod) -> Job | None:
@@ -30,6 +34,21 @@ def pending_members(cluster: Cluster, job: Job) -> list[Pod]:
 def awaits_nodes(cluster: Cluster, job: Job) -> bool:
     """Whether a NodeClaim for one of the gang's members is in flight."""
     return any(keeper_of(cluster, pod) for pod in pending_members(cluster, job))
+
+
+def needing_victims(claim: NodeClaim) -> NodeClaim:
+    """Return the NodeClaim with the note that its job needs victims as well."""
+    annotations = {**claim.metadata.annotations, NEEDS_VICTIMS: "true"}
+    return replace(claim, metadata=replace(claim.metadata, annotations=annotations))
+
+
+def has_node_for_victims(cluster: Cluster, pod: Pod) -> bool:
+    """Whether such a NodeClaim of the pod's gang has become a node."""
+    job = gang_of(cluster, pod) if cluster.inventory.claims else None
+    members = () if job is None else pending_members(cluster, job)
+    return any(
+        NEEDS_VICTIMS in claim.metadata.annotations for one in members for claim, _ in cluster.nodes_made_for(one)
+    )
 
 
 def early_members(

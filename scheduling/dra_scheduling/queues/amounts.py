@@ -31,7 +31,11 @@ class DeviceResource(Value, frozen=True):
     capacity: str = ""
     counter: str = ""
     resource_names: tuple[str, ...] = ()
-    """The extended resources that count for it, whether a device plugin or DRA serves them."""
+    """The extended resources that count for it, whether a device plugin or DRA serves them. One may end in `*`."""
+
+    def lists(self, name: str) -> bool:
+        """Whether one of `resource_names` is this name, or a pattern for it."""
+        return any(name.startswith(one[:-1]) if one.endswith("*") else name == one for one in self.resource_names)
 
     @property
     def has_fractions(self) -> bool:

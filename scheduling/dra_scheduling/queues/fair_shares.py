@@ -1,9 +1,11 @@
 """The fair share of every queue: the cluster is divided among the top queues, and each share among the children."""
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager
 
 import msgspec
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.queues.amounts import INFINITE, Amounts, QueueCharges
 from dra_scheduling.queues.queue_tree import QueueTree
 from dra_scheduling.queues.resource_shares import ResourceShares
@@ -63,7 +65,11 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
 class FairShares:
     """Keeps the share table of a cluster up to date. New terms or a new usage record make it start over."""
 
-    def __init__(self, tree: QueueTree, charges: QueueCharges) -> None:
+    def __init__(self, tree: QueueTree, charges: QueueCharges, usable: Callable[[], Amounts] | None = None) -> None:
+        """`usable` returns what is to be divided, by default the total."""
+        self._usable = usable or charges.total
+        self._divided: Amounts = {}
+        self._more: Amounts = {}
         self._tree = tree
         self._charges = charges
         self._terms: object = None
@@ -80,20 +86,31 @@ class FairShares:
         """Return the shares as the cluster is now. Ask before a trial evicts pods, since that lowers requests."""
         tree, charges = self._tree, self._charges
         self._mark, touched = charges.touched_since(self._mark)
-        total = charges.total()
+        total, before, self._divided = charges.total(), self._divided, self._usable()
+        if self._more:
+            self._divided = plus(self._divided, self._more)
         if self._table is None or self._terms != (tree.revision, tree.usage):
             self._terms, self._table = (tree.revision, tree.usage), None
             self._resources = {name: ResourceShares(name, tree, charges) for name in tree.resources}
             return self._updated(total, filter(charges.requested, reversed(list(tree.attached))))
-        if touched or total != self._table.total:
+        if touched or total != self._table.total or before != self._divided:
             return self._updated(total, tree.with_ancestors(name for name in touched if name in tree.attached))
         return self._table
+
+    @contextmanager
+    def assuming(self, more: Amounts) -> Iterator[None]:
+        """Divide this much besides what there is, within the block."""
+        before, self._more = self._more, more
+        try:
+            yield
+        finally:
+            self._more = before
 
     def _updated(self, total: Amounts, bottom_up: Iterable[str]) -> ShareTable:
         tree, charges, table = self._tree, self._charges, self._table
         requests = [(tree.written_terms(name), charges.requested(name)) for name in bottom_up]
         for name, one in self._resources.items():
-            one.update(total.get(name, 0), requests)
+            one.update(self._divided.get(name, 0), requests)
         shares = {name: one.shares for name, one in self._resources.items()}
         contended = frozenset(name for name, one in self._resources.items() if one.is_contended)
         if table is None or (table.total, table.shares, table.contended) != (total, shares, contended):

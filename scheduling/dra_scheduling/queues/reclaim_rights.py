@@ -6,8 +6,10 @@ already losing pods does not pay for them twice.
 """
 
 from collections.abc import Mapping
+from itertools import pairwise
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -20,13 +22,15 @@ SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | 
 class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
     """A pending job: `demand` is what its queue would be charged for the pods that are to be placed now.
 
-    `released` is what it takes from jobs of its own queue at the same time.
+    `released` is what it takes from jobs of its own queue at the same time. `returning` is, by queue,
+    what pods that are being moved will be charged again.
     """
 
     queue: str
     demand: Amounts
     is_preemptible: bool = True
     released: Amounts = {}
+    returning: Mapping[str, Amounts] = {}
 
 
 class VictimCharge(msgspec.Struct, frozen=True, kw_only=True):
@@ -52,7 +56,7 @@ class ReclaimRights:
     def __init__(self, table: ShareTable, reclaimer: Reclaimer, victim_queues: frozenset[str]) -> None:
         """`victim_queues` are all queues whose jobs will be asked about."""
         self._table = table
-        self._released = reclaimer.released
+        self._released, self._returning = reclaimer.released, reclaimer.returning
         self._demand = {name: amount for name, amount in reclaimer.demand.items() if amount and name in table.shares}
         self.refusal = self._own_refusal(reclaimer)
         """Why the job may not reclaim at all, or None."""
@@ -61,7 +65,12 @@ class ReclaimRights:
             name: _Position(name, table.charges.staying(name), table.deserved(name), table.entitled(name))
             for name in {name for pair in pairs.values() for name in pair}
         }
+        if self._returning:
+            positions |= {own: replace(positions[own], held=self._held_again(own)) for own, _ in pairs.values()}
         self._pairs = {queue: (positions[own], positions[other]) for queue, (own, other) in pairs.items()}
+        below = {one for queue, (_, payer) in pairs.items() if queue != payer for one in table.tree.path(queue)}
+        self._held_below = {name: table.charges.staying(name) for name in below}
+        self._guaranteed: dict[str, frozenset[str]] = {}
 
     def tally(self) -> "VictimTally":
         """Return an empty set of victims."""
@@ -100,6 +109,23 @@ class ReclaimRights:
             return _refusal("WithinQuota", f"queue {other.name} would lose a job that fits into its quota")
         return self._saturation_refusal(own, wanted, other, after)
 
+    def own_quota(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
+        """Return a refusal if a queue below the payer is within its quota: the excess is that of its siblings.
+
+        Where the quotas of siblings add up to more than their parent's, all of them may be within theirs.
+        """
+        if victim.queue not in self._held_below:
+            return None
+        at_stake, last = self._at_stake(victim), _last_part(victim)
+        for parent, queue in pairwise(reversed(self.losers(victim))):
+            if not self._guaranteed_by(parent).issuperset(at_stake):
+                return None
+            rests = plus(plus(self._held_below[queue], taken.get(queue, NO_AMOUNTS), -1), victim.amounts, -1)
+            deserved = self._table.deserved(queue)
+            if all(rests.get(name, 0) + last.get(name, 0) <= deserved[name] for name in at_stake):
+                return _refusal("WithinQuota", f"queue {queue} has nothing above its quota left to reclaim")
+        return None
+
     def hardship(self, victim: VictimCharge, taken: Mapping[str, Amounts]) -> Refusal | None:
         """Return why other victims would be better: a queue is at its share already, or would fall below its quota.
 
@@ -118,6 +144,22 @@ class ReclaimRights:
         """Return the victim's queue and its ancestors, up to the payer."""
         path = self._table.tree.path(victim.queue)
         return path[: path.index(self.payer(victim)) + 1]
+
+    def _guaranteed_by(self, parent: str) -> frozenset[str]:
+        """Return the resources in which the parent's quota covers those of all its children."""
+        if parent not in self._guaranteed:
+            own, *children = map(self._table.deserved, (parent, *self._table.tree.children(parent)))
+            covered = (name for name in self._demand if sum(one[name] for one in children) <= own[name])
+            self._guaranteed[parent] = frozenset(covered)
+        return self._guaranteed[parent]
+
+    def _held_again(self, queue: str) -> Amounts:
+        """Return what the reclaimer's side holds once its moved pods are back. They would take it over its share."""
+        held = self._table.charges.staying(queue)
+        for other, amounts in self._returning.items():
+            if queue in self._table.tree.path(other):
+                held = plus(held, amounts)
+        return held
 
     def _saturation_refusal(self, own: _Position, wanted: Amounts, other: _Position, after: Amounts) -> Refusal | None:
         """Return a refusal if the reclaimer's department would end up above its share, and no less than the other."""
@@ -145,7 +187,7 @@ class ReclaimRights:
         for queue in () if job.is_preemptible else table.tree.path(job.queue):
             if excess := self._excess(table.charges.non_preemptible(queue), table.deserved(queue), "quota"):
                 return _refusal("NonPreemptibleOverQuota", f"the non-preemptible pods of queue {queue} {excess}")
-        held = plus(table.charges.staying(job.queue), job.released, -1)
+        held = plus(self._held_again(job.queue), job.released, -1)
         if excess := self._excess(held, table.fair_share(job.queue), "fair share"):
             return _refusal("OverFairShare", f"queue {job.queue} {excess}")
         return None
@@ -169,7 +211,7 @@ class VictimTally:
         """Add the victim and return None, or return why it may not be added."""
         payer = self._rights.payer(victim)
         taken, smallest = self._taken.get(payer, NO_AMOUNTS), self._smallest.setdefault(payer, {})
-        refusal = self._rights.protection(victim, taken, smallest)
+        refusal = self._rights.protection(victim, taken, smallest) or self._rights.own_quota(victim, self._taken)
         if refusal is None:
             for queue in self._rights.losers(victim):
                 self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), victim.amounts)

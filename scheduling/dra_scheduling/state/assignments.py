@@ -39,6 +39,8 @@ class Assignment(msgspec.Struct, frozen=True, kw_only=True):
     follows: str = ""
     """The name of a pod that has to be bound first: this one is surplus of a gang whose minimum is being bound."""
     group_claims: GroupClaims | None = None
+    queue: str = ""
+    """The queue that the pod keeps once it is bound; empty in a cluster without Queues."""
 
     @property
     def is_plain(self) -> bool:

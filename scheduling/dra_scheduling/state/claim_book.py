@@ -258,7 +258,7 @@ class ClaimBook:
 
     def _is_full(self, key: ObjectKey) -> bool:
         claim = self._claims.get(key)
-        if claim is None:
+        if claim is None or len(claim.status.reserved_for) + len(self._intents.get(key, ())) < MAX_CONSUMERS_PER_CLAIM:
             return False
         consumers = {consumer.uid for consumer in claim.status.reserved_for}
         return len(consumers | self.intended_consumers(key)) >= MAX_CONSUMERS_PER_CLAIM

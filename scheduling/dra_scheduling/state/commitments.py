@@ -108,6 +108,11 @@ class Commitments:
         """Return the node of a pod that takes room."""
         return self._commitments[key].node
 
+    def pod_with(self, pod_uid: str) -> Pod | None:
+        """Return the pod of this UID if it takes room."""
+        key = self._key_of.get(pod_uid)
+        return None if key is None else self.pods[key]
+
     def is_terminating(self, pod_uid: str) -> bool:
         """Whether the pod takes room and is being deleted."""
         key = self._key_of.get(pod_uid)
@@ -211,12 +216,13 @@ class Commitments:
         """
         if any(map(self.is_victim, self._by_node.get(promise.assignment.node, ()))):
             return True
-        claims = (claim.status for key in promise.victim_claims if (claim := self._claims.get(key)) is not None)
-        return any(uid in self._key_of for uid in promise.victims) or any(
+        # From the end: victims go in their order, and this is asked after each one.
+        claims = (claim.status for key in reversed(promise.victim_claims) if (claim := self._claims.get(key)))
+        return any(
             status.allocation is not None
             and all(user.is_group or user.uid in promise.victims for user in status.reserved_for)
             for status in claims
-        )
+        ) or any(uid in self._key_of for uid in reversed(promise.victims))
 
     def plan_of(self, pod_uid: str) -> PlannedPlacement | None:
         """Return the decision about the pod that the API does not show yet."""

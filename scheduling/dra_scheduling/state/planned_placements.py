@@ -1,7 +1,7 @@
 """Decisions about pods that are not carried out yet, and whom the promises among them wait for."""
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
@@ -107,16 +107,12 @@ class Plans:
             self._on_victim(victim.uid)
 
 
-def as_promise(assignment: Assignment) -> Promise:
-    """Return what the cluster holds for an assignment that is only promised."""
-    terms = assignment.promise
-    if terms is None:
-        return Promise(assignment=assignment)
-    return Promise(
-        assignment=assignment,
-        victims=(*(victim.uid for victim in terms.victims), *terms.awaited),
-        victim_claims=tuple(ObjectKey(*name.partition("/")[::2]) for name in terms.victim_claims),
-    )
+def as_promise(assignment: Assignment, victims: Iterable[str] = (), claims: Iterable[ObjectKey] = ()) -> Promise:
+    """Return what the cluster holds for a promised assignment. It waits for what its terms name, else for these."""
+    if (terms := assignment.promise) is not None:
+        victims = (*(victim.uid for victim in terms.victims), *terms.awaited)
+        claims = (ObjectKey(*name.partition("/")[::2]) for name in terms.victim_claims)
+    return Promise(assignment=assignment, victims=tuple(victims), victim_claims=tuple(claims))
 
 
 def _awaited(promise: Promise) -> set[str | ObjectKey]:

@@ -4,6 +4,7 @@ from collections.abc import Container, Iterable, Iterator
 
 import msgspec
 
+from dra_deprecated.old_methods import OldPublished
 from dra_scheduling.basics.features import OPTIONAL_NODE_OPERATIONS
 from dra_scheduling.basics.requirements import Requirement, Requirements, on_new_nodes
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
@@ -25,7 +26,7 @@ class ReachableDevices(msgspec.Struct, frozen=True, kw_only=True):
     term: Term
 
 
-class Published:
+class Published(OldPublished):
     """The slices that count for planning. The index must not change while this is in use.
 
     A slice that belongs to a node (its owner reference says so) counts only if the node is one of `initialized`; None
@@ -49,7 +50,7 @@ class Published:
         """Return a pool, whoever reaches it."""
         return self._index.find(key)
 
-    def counts(self, indexed_slice: IndexedSlice) -> bool:
+    def is_counted(self, indexed_slice: IndexedSlice) -> bool:
         """Whether the slice belongs to no node, or to one that is initialized."""
         if self._initialized is None:
             return True
@@ -86,7 +87,7 @@ class Published:
         term = None if placement is None else _term_of(placement)
         return term is not None and requirements.conflict(term) is None
 
-    def lay(self, device_groups: Iterable[ReachableDevices]) -> tuple[PoolOnNode, ...]:
+    def pools_with(self, device_groups: Iterable[ReachableDevices]) -> tuple[PoolOnNode, ...]:
         """Return the pools with the devices of these spots and no others, by driver and pool name."""
         by_pool: dict[PoolKey, tuple[Pool, dict[str, tuple[IndexedSlice, int]]]] = {}
         for device_group in device_groups:
@@ -116,7 +117,7 @@ class Published:
 
     def _counts_beside(self, indexed_slice: IndexedSlice, stand_in: str) -> bool:
         """Whether the slice counts where templates stand for what a node of that name publishes."""
-        return self.counts(indexed_slice) and not (stand_in and indexed_slice.content.spec.node_name == stand_in)
+        return self.is_counted(indexed_slice) and not (stand_in and indexed_slice.content.spec.node_name == stand_in)
 
     def _counting(self, view: PoolOnNode, stand_in: str, declared: Container[str]) -> PoolOnNode:
         found = self._on_node.get((view, stand_in))
@@ -136,7 +137,7 @@ class Published:
         current = pool.current.slices
         # A slice of an older generation shows where a pool is that is not usable yet.
         for indexed_slice in pool.slices() if pool.problem is not None else current.values():
-            if self.counts(indexed_slice):
+            if self.is_counted(indexed_slice):
                 is_current = current.get(indexed_slice.name) is indexed_slice
                 for placement, mask in _placed(indexed_slice).items():
                     term = _term_of(placement)

@@ -57,7 +57,7 @@ def domains_of_node(candidate: DeviceHost, published: Published) -> ReachDomains
 
 def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> ReachDomains:
     """Return the places of a NodeClaim. Raises `TooManyTopologiesError`."""
-    pools = published.lay(reached.device_groups)
+    pools = published.pools_with(reached.device_groups)
     wanted = _terms(pools, query.wishes)
     deciding = _deciding(pools, query)
     decided = {requirement for requirements in deciding.values() for requirement in requirements}
@@ -65,7 +65,7 @@ def domains_of(reached: Reached, query: ClaimQuery, published: Published) -> Rea
     domains = tuple(
         ReachDomain(
             place=Place(box=topology.box, deciding=keys),
-            pools=published.lay(_visible(reached.device_groups, topology)),
+            pools=published.pools_with(_visible(reached.device_groups, topology)),
             holding=topology.holding,
         )
         for topology in topologies(reached.requirements, wanted, decided)

@@ -1,7 +1,7 @@
 """Devices for the claims of a pod on a candidate that may become one of many instance types.
 
 Asking changes nothing, so that many candidates may be asked side by side; `commit` and `release` write. The rules are
-those of docs/allocator.md, section "Candidates".
+in the README of the library.
 
 A candidate is several machines at once, and devices are searched for in each of them. Say a NodeClaim may become
 `small` (one GPU), `large` (four GPUs and a NIC) or `plain` (no device), in zone a or b, and there is a

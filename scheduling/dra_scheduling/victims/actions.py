@@ -1,6 +1,7 @@
 """Tries consolidation, reclaim and preemption for a job, in KAI's order."""
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 from math import inf
 
 import msgspec
@@ -8,12 +9,14 @@ import msgspec
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.victims.bounds import DemandRooms
+from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
-from dra_scheduling.victims.rights import Consolidate, Preempt, Rights, SystemPreempt
-from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
+from dra_scheduling.victims.rights import AwaitLeaving, Consolidate, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import NoVictims, Victims, VictimSearch
@@ -60,12 +63,39 @@ def find_victims(
     is_late: IsLate = never,
 ) -> SearchResult:
     """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
+    cluster, ended = occupants.cluster, frozenset[str]()
+    search = partial(_search, occupants, settings=settings, now=now, turn=turn, is_late=is_late)
+    results = [search(preemptor)]
+    # The victims of a nominee count as leaving only if it keeps its promise, so the job needs its own right to them.
+    while (displaced := _displaced(cluster, results[-1])) > ended:
+        with victims_staying(cluster, ended := displaced):
+            results.append(search(preemptor))
+    if displaced != ended:
+        results.append(search(msgspec.structs.replace(preemptor, takes_over=False)))
+    steps, placements = sum(one.steps for one in results), sum(one.placements for one in results)
+    return msgspec.structs.replace(results[-1], steps=steps, placements=placements)
+
+
+def _displaced(cluster: Cluster, result: SearchResult) -> frozenset[str]:
+    return evicting_nominees(cluster, (one.pod for one in result.victims.pods) if result.victims else ())
+
+
+def _search(
+    occupants: Occupants,
+    preemptor: Preemptor,
+    settings: EvictionSettings,
+    now: float,
+    turn: SearchTurn,
+    is_late: IsLate,
+) -> SearchResult:
     occupants.refresh()
     budget = SearchBudget(steps=settings.steps + MEMBER_STEPS * preemptor.count, is_late=is_late)
-    searches = _Searches(occupants, preemptor, settings.budgets, now, budget, turn)
+    searches = _Searches(occupants, preemptor, settings, now, budget, turn)
     failures: dict[str, NoVictims] = {}
-    for rights in (one for one in _rights(occupants, preemptor, settings) if one.is_relevant):
-        if (refused := _ineligible(preemptor, now)) is not None:
+    if isinstance(awaited := searches.among_leaving(), Victims):
+        return SearchResult(victims=awaited, steps=searches.steps, placements=searches.placements)
+    for rights in (one for one in rights_of(occupants, preemptor, settings) if one.is_relevant):
+        if (refused := ineligible(preemptor, now)) is not None:
             return refused
         found = NoVictims(message=rights.refusal) if rights.refusal else searches.under(rights)
         if isinstance(found, Victims):
@@ -87,12 +117,20 @@ class _Searches(msgspec.Struct):
 
     occupants: Occupants
     preemptor: Preemptor
-    policy: BudgetPolicy
+    settings: EvictionSettings
     now: float
     budget: SearchBudget
     turn: SearchTurn
     steps: int = 0
     placements: int = 0
+
+    def among_leaving(self) -> Victims | NoVictims | None:
+        """Search the places of terminating pods, if the job is a running gang below its minimum."""
+        job, jobs = self.preemptor.job, self.occupants.cluster.jobs
+        if not job.is_gang or not (tally := jobs.tally(job)).bound or job.root.is_satisfied(tally.counts):
+            return None
+        rights = AwaitLeaving(self.occupants, self.preemptor)
+        return self._run(rights, self.budget.steps // SMALLEST_PART, 0) if rights.is_relevant else None
 
     def under(self, rights: Rights) -> Victims | NoVictims:
         """Return the victims under one kind of rights."""
@@ -112,7 +150,15 @@ class _Searches(msgspec.Struct):
         share = max(budget.steps // self.turn.jobs - self.steps, budget.steps // SMALLEST_PART)
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
-            search = VictimSearch(self.occupants, self.preemptor, rights, trials, self.policy, self.now)
+            search = VictimSearch(
+                self.occupants,
+                self.preemptor,
+                rights,
+                trials,
+                self.settings.budgets,
+                self.now,
+                brake=self.settings.brake,
+            )
             found = search.run(skip, share)
         self.steps += search.steps
         self.placements += trials.placements
@@ -127,7 +173,8 @@ def _is_no_worse(sparing: Victims, first: Victims) -> bool:
     return not outranks and not sparing.violating
 
 
-def _rights(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings) -> Iterator[Rights]:
+def rights_of(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings) -> Iterator[Rights]:
+    """Yield the kinds of rights that the job has, in the order in which they are tried."""
     if preemptor.is_system:
         yield SystemPreempt(occupants, preemptor)
         return
@@ -145,7 +192,8 @@ def _rights(occupants: Occupants, preemptor: Preemptor, settings: EvictionSettin
         )
 
 
-def _ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
+def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
+    """Return why the job may not evict now under any rights, None if it may."""
     job = preemptor.job
     if preemptor.never_preempts:
         return SearchResult(message="preemption: not eligible due to preemptionPolicy=Never")

@@ -6,14 +6,18 @@ from enum import IntEnum
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
-from dra_scheduling.jobs.job import LONE_POD, JobKey
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -49,12 +53,15 @@ class Standing(NamedTuple):
 class Occupant:
     """A pod that takes room on a node. `started` is in seconds since 1970."""
 
-    def __init__(self, cluster: Cluster, pod: Pod, node: str) -> None:
+    def __init__(self, cluster: Cluster, pod: Pod, node: str, hold: Hold | None = None) -> None:
+        """A held place counts as the running member that it stands for. Its `pod` is in no cluster."""
         self._cluster = cluster
-        self.pod, self.node = pod, node
-        self.job = job = cluster.jobs.job_of(pod)
+        self.pod, self.node, self.hold = pod, node, hold
+        job = cluster.jobs.job_of(pod) if hold is None else _job_of(cluster, hold)
+        # The places of members that are not created yet are no surplus.
+        self.job = job = cluster.jobs.whole(job) if job.is_gang and hold is None else job
         self.standing = Standing(
-            _state_of(cluster, pod),
+            _state_of(cluster, pod) if hold is None else OccupantState.RUNNING,
             job.queue,
             job.priority,
             job.is_preemptible,
@@ -64,8 +71,18 @@ class Occupant:
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
         """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
-        self.leaf = cluster.jobs.leaf_of(job, pod) if job.root.children else ""
+        self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
+
+    @property
+    def uid(self) -> str:
+        """The UID of the pod."""
+        return self.pod.metadata.uid
+
+    @property
+    def title(self) -> str:
+        """What messages call it."""
+        return str(self.pod.key) if self.hold is None else f"the place held {self.hold.reason}"
 
     @property
     def is_leaving(self) -> bool:
@@ -80,14 +97,32 @@ class Occupant:
     @property
     def claims(self) -> list[ResourceClaim]:
         """Its claims, the special claim included."""
+        if self.hold is not None:
+            return []
         book = self._cluster.claims
         return [*filter(None, map(book.get, claim_keys(self.pod).values())), *book.special_claims_of(self.pod)]
+
+    def evict(self, statement: Statement) -> None:
+        """Let it be gone by trial."""
+        if self.hold is None:
+            statement.evict(self.pod, EvictedAs.GONE)
+        else:
+            self._cluster.holds.lift((self.hold,))
+
+    def restore(self, statement: Statement) -> None:
+        """Take `evict` back."""
+        if self.hold is None:
+            statement.restore(self.pod)
+        else:
+            self._cluster.holds.put(self.hold)
 
     @cached_property
     def devices(self) -> frozenset[DeviceID]:
         """The devices that it uses or is promised, alone or with others."""
         allocations = [claim.status.allocation for claim in self.claims]
-        if (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
+        if self.hold is not None:
+            allocations += self.hold.allocations.values()
+        elif (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
             allocations += [intent.allocation for intent in commitment.intents]
         return frozenset([device for one in allocations for device in held_by("", one).everything])
 
@@ -100,6 +135,8 @@ class Occupant:
     def gain(self) -> Mapping[str, int]:
         """The most that its eviction frees, by resource. A device that is promised counts for the nominated pod."""
         cluster, count = self._cluster, len(self.devices)
+        if self.hold is not None:
+            return {**charge_of(self.pod, self.hold.of_node).amounts, DEVICES: count}
         if self.is_leaving:
             count = sum(len(cluster.ledger.holders(device)) <= 1 for device in self.devices)
         return {**cluster.placements.charges_on(self.node)[self.pod.metadata.uid].amounts, DEVICES: count}
@@ -120,11 +157,15 @@ class Occupants:
         self._tables: dict[Hashable, dict[str, Any]] = {}
         self._cursor = -1
         self._stale: set[str] = set()
+        self._touched_groups: set[JobKey] = set()
         cluster.placements.node_watchers.append(self._touch)
         cluster.jobs.watchers.append(self._jobs_changed)
+        cluster.jobs.group_watchers.append(self._group_touched)
 
     def refresh(self) -> None:
         """Read the nodes again that have changed."""
+        while self._touched_groups:
+            self._stale.update(one.node for one in self.cluster.holds.held_for(self._touched_groups.pop()))
         changed = self.cluster.changes.since(self._cursor)
         stale = {*self.on, *self.cluster.nodes} if changed is Everything.EVERYTHING else self._stale | changed
         self._cursor, self._stale = self.cluster.changes.end, set()
@@ -156,6 +197,10 @@ class Occupants:
     def _jobs_changed(self, pods: Iterable[Pod]) -> None:
         self._stale.update(one.node for one in self.of(pods))
 
+    def _group_touched(self, key: JobKey) -> None:
+        if self.cluster.holds.has_for(key):
+            self._touched_groups.add(key)
+
     def _drop(self, node: str) -> None:
         self.shared_pools.pop(node, None)
         self._drop_entries(node)
@@ -184,6 +229,11 @@ class Occupants:
     def _read(self, node: str) -> None:
         cluster = self.cluster
         found = self.on[node] = [Occupant(cluster, pod, node) for pod in cluster.placements.pods_on(node)]
+        found += (
+            Occupant(cluster, _as_pod(one, one.pod), node, one)
+            for one in cluster.holds.on(node)
+            if one.pod and one.charge_beside(cluster.placements.takes_room)
+        )
         self.by_uid.update({one.pod.metadata.uid: one for one in found})
         self.standings.update([one.standing for one in found])
         for one in found:
@@ -194,6 +244,21 @@ class Occupants:
         pools = cluster.pools.on_node(cluster.nodes[node].place)
         if shared := frozenset(pool.key for pool in pools if cluster.pools.is_shared(pool.key)):
             self.shared_pools[node] = shared
+
+
+def _as_pod(hold: Hold, pod: Pod) -> Pod:
+    """Return the held pod under the name by which it is charged."""
+    namespace, name = hold.key
+    return replace(pod, metadata=replace(pod.metadata, namespace=namespace, name=name, uid=name))
+
+
+def _job_of(cluster: Cluster, hold: Hold) -> Job:
+    """Return the job for which a place is held; the next pod of a controller is a job by itself."""
+    key = JobKey(*hold.key, LONE_POD) if hold.beneficiary.kind == CONTROLLER else JobKey(*hold.beneficiary)
+    charge = hold.charge or HoldCharge(queue="")
+    job = cluster.jobs.get(key) or Job(key=key, preemptibility=charge.preemptibility, priority=charge.priority)
+    # A group without pods has forgotten the queue and the priority that it had from them.
+    return replace(cluster.jobs.whole(job), queue=charge.queue, priority=max(job.priority, charge.priority))
 
 
 def _is_infrastructure(pod: Pod) -> bool:

@@ -12,16 +12,18 @@ from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.shortfall import NextStep
 from dra_scheduling.gangs.topology_domains import required_domains
-from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD, Job
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, LONE_POD, Job, MemberGroup
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
 from dra_scheduling.victims.bounds import PodDemand
 
 NEVER = "Never"
 COUNTED_CLASSES = 4
 """Of a gang's classes of pods, so many get a bound of their own."""
+Size = tuple[int, int]
 
 
 class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
@@ -37,6 +39,10 @@ class Preemptor(msgspec.Struct, frozen=True, kw_only=True):
     """Whether a queue's limit refused it, so that victims on any node could help."""
     is_undecided: bool
     """Whether its placement ran out of steps, so that it might fit without any victim."""
+    minimum: Sequence[Pod] = ()
+    """The pods by which its queue's share is judged; empty for the first `count`."""
+    takes_over: bool = True
+    """Whether it may displace a nominee whose victims still run."""
 
     @property
     def uid(self) -> str:
@@ -119,7 +125,29 @@ def preemptor_of(cluster: Cluster, refused: Sequence[Refused]) -> Preemptor | No
         domains=_domains(cluster, job) if job.is_gang else None,
         is_over_limit=any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in refused[0].reasons),
         is_undecided=isinstance(refused[0], OutOfBudget),
+        minimum=_cheapest_minimum(cluster, job, pods) if cluster.queues and len(pods) > count else (),
     )
+
+
+def _cheapest_minimum(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> list[Pod]:
+    """Return the members that complete the job's next step with the fewest devices, then the least cpu."""
+    counts, by_leaf = cluster.jobs.counts(job), dict[str, list[tuple[Size, list[Pod]]]]()
+    for pod in pods:
+        demand = cluster.charges.demand((pod,))
+        size = sum(amount for name, amount in demand.items() if name not in NODE_RESOURCES), demand.get("cpu", 0)
+        by_leaf.setdefault(cluster.jobs.leaf_of(job, pod), []).append((size, [pod]))
+
+    def cheapest(group: MemberGroup) -> tuple[Size, list[Pod]] | None:
+        options = list(filter(None, map(cheapest, group.children))) if group.children else by_leaf.get(group.name, [])
+        needed = group.minimum if group.children else max(group.minimum - counts[group.name], 0)
+        chosen = sorted(options, key=lambda one: one[0])[:needed]
+        size = sum(one[0][0] for one in chosen), sum(one[0][1] for one in chosen)
+        return (size, [pod for _, some in chosen for pod in some]) if len(chosen) == needed else None
+
+    leaf = cluster.jobs.leaf_of(job, pods[0])
+    above = (group for group in job.root.walk() if any(one.name == leaf for one in group.leaves()))
+    found = next((cheapest(group) for group in above if not group.is_satisfied(counts)), None)
+    return found[1] if found else []
 
 
 def _demands(classes: Sequence[PodClass], count: int, shared: frozenset[int]) -> Iterator[PodDemand]:

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
@@ -16,24 +17,32 @@ from dra_scheduling.victims.occupants import Occupant, OccupantState
 from dra_scheduling.victims.victim_search import Victims
 
 LONGEST_GRACE_SECONDS = 365 * 86_400
+"""A longer grace period counts as this one, so that its end is a date that can be written."""
 MARGIN_SECONDS = 60.0
 MOST_IN_SEQUENCE = 500
-"""So many victims fit into the annotation of one BindRequest."""
+"""More victims are left to the members of a gang in parallel."""
+EVICTIONS_A_SECOND = 5
+"""What the binder is expected to manage at least, dry runs included."""
 
 
 def expiry(found: Victims, now: float) -> float:
     """Return until when the victims are waited for, in seconds since 1970."""
-    return max([now, *(end_of(one.pod, now) for one in found.pods)]) + MARGIN_SECONDS
+    return (
+        max([now, *(end_of(one.pod, now) for one in found.pods)])
+        + MARGIN_SECONDS
+        + len(found.pods) // EVICTIONS_A_SECOND
+    )
 
 
 def promised(cluster: Cluster, found: Victims, until: float) -> list[Assignment]:
     """Return the assignments with their promises. Nominations among the victims must have been withdrawn before."""
     expires, parts = time_of(until), _victims_by_member(cluster, found)
-    names = tuple(sorted(one.pod.metadata.name for one in found.assignments)) if len(parts) > 1 else ()
+    real = sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod))
+    names = tuple(real) if len(real) > 1 else ()
     freed = freed_group_claims(cluster, found.pods, (one.pod for one in found.assignments))
 
     def promise(part: list[Occupant]) -> BindPromise:
-        awaited = [one for one in part if is_leaving(cluster, one.pod.metadata.uid)]
+        awaited = dict.fromkeys(one for one in part if is_leaving(cluster, one.pod.metadata.uid))
         claims = (claim for one in part for claim in one.claims if not claim.reserving_group or claim.key in freed)
         return BindPromise(
             reason=found.reason,
@@ -60,10 +69,12 @@ def _victims_by_member(cluster: Cluster, found: Victims) -> list[list[Occupant]]
     pods = [one for one in found.pods if one.standing.state is not OccupantState.NOMINATED]
     refusals = {one: cluster.refused_evictions.of(one.pod.metadata.uid).count for one in pods}
     is_sequence = any(refusals.values()) and len(pods) <= MOST_IN_SEQUENCE
-    first_on = {one.node: number for number, one in reversed(list(enumerate(found.assignments)))}
+    # A stand-in has no BindRequest.
+    real = [(number, one) for number, one in enumerate(found.assignments) if not is_stand_in(one.pod)]
+    first_on, first = {one.node: number for number, one in reversed(real)}, real[0][0] if real else 0
     parts: list[list[Occupant]] = [[] for _ in found.assignments]
     for one in sorted(pods, key=lambda one: (-refusals[one], one.pod.key)):
-        parts[0 if is_sequence else first_on.get(one.node, 0)].append(one)
+        parts[first if is_sequence else first_on.get(one.node, first)].append(one)
     return parts
 
 

@@ -9,7 +9,9 @@ from dra_scheduling.disruption.protection import stays_until
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import CONSOLIDATE, EVICTION_REFUSED
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.victims.brake import Brake, spared_message
 from dra_scheduling.victims.group_claims import freed_group_claims
+from dra_scheduling.victims.handover import evicting_nominees
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import BEING_BOUND, Rights
@@ -23,7 +25,10 @@ BIND_SECONDS = 2.0
 class Protections:
     """The protections that one search has met. `retry_at` is when the first one ends by itself."""
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float) -> None:
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, rights: Rights, now: float, *, brake: bool = True
+    ) -> None:
+        self._brake = Brake(occupants.cluster, now) if brake and not preemptor.is_system else None
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._rights, self._now = preemptor, rights, now
         self._reasons: dict[Occupant, str] = {}
@@ -32,7 +37,7 @@ class Protections:
 
     def unprotected(self, units: Sequence[Unit]) -> list[Unit]:
         """Return the units that may go, each taken alone."""
-        return self.without(units, {unit: why for unit in units if (why := self._protection(unit))})
+        return self.without(units, {unit: why for unit in units if (why := self.reason(unit))})
 
     def without(self, units: Sequence[Unit], protected: Mapping[Unit, str]) -> list[Unit]:
         """Note why the `protected` units stay, and return the others."""
@@ -78,7 +83,8 @@ class Protections:
         )
         return [*(f"{why}: {count}" for why, count in sorted(counts.items())), *sorted(shared)]
 
-    def _protection(self, unit: Unit) -> str:
+    def reason(self, unit: Unit) -> str:
+        """Return why the unit stays whoever else goes; empty if it may go."""
         if unit.tier == FREE:
             pod = unit.occupants[0].pod
             end = seconds_of(pod.metadata.deletion_timestamp) or inf
@@ -89,7 +95,18 @@ class Protections:
             return "of the same job"
         if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
             return f"annotated with {DO_NOT_DISRUPT}"
-        return of_member or self._min_runtime(unit) or self._rights.protection(unit) or self._refusal(unit)
+        of_job = of_member or self._min_runtime(unit) or self._pause(unit)
+        return of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
+
+    def _pause(self, unit: Unit) -> str:
+        until = self._brake.spared_until(one.pod for one in unit.occupants) if self._brake else 0.0
+        return spared_message(until) if until and self._lasts(until) else ""
+
+    def _promise(self, unit: Unit) -> str:
+        if self._preemptor.takes_over or not evicting_nominees(self._cluster, (one.pod for one in unit.occupants)):
+            return ""
+        self._lasts(self._now + BIND_SECONDS)
+        return "nominated, with victims that still run"
 
     def _refusal(self, unit: Unit) -> str:
         refused = self._cluster.refused_evictions

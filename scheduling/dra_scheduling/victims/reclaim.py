@@ -1,12 +1,18 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from copy import copy
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import RECLAIM
+from dra_scheduling.model.holds import MOVE, REPLACEMENT
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
@@ -24,9 +30,16 @@ class Reclaim(Rights):
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
-        table, demand = cluster.shares.current(), cluster.charges.demand(preemptor.pods[: preemptor.count])
+        table = cluster.shares.current()
+        demand = cluster.charges.demand(preemptor.minimum or preemptor.pods[: preemptor.count])
         queues = {one.queue for one in occupants.standings if one.state is not OccupantState.FOREIGN} - {job.queue}
-        reclaimer = Reclaimer(queue=job.queue, demand=demand, is_preemptible=job.is_preemptible, released=released)
+        reclaimer = Reclaimer(
+            queue=job.queue,
+            demand=demand,
+            is_preemptible=job.is_preemptible,
+            released=released,
+            returning=_being_moved(cluster),
+        )
         self._table, self._reclaimer = table, reclaimer
         self._rights = ReclaimRights(table, reclaimer, frozenset(queues))
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
@@ -50,6 +63,15 @@ class Reclaim(Rights):
         """Return the units that would take too much from their queue. Only the largest may cross its share."""
         return self._refused(self._rights, units)
 
+    def for_placed(self, pods: Sequence[Pod]) -> "Reclaim":
+        """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""
+        demand = self._cluster.charges.demand(pods)
+        if demand == self._reclaimer.demand:
+            return self
+        exact = copy(self)
+        exact._demand(demand)  # noqa: SLF001 - its own copy
+        return exact
+
     def is_sparing(self, units: Sequence[Unit]) -> bool:
         """Whether `SparingReclaim` would allow these victims, too."""
         tally = self._rights.tally()
@@ -57,13 +79,28 @@ class Reclaim(Rights):
             tally.take_sparingly(one) for one, _ in self._charges([one for one in units if one.tier != FREE])
         )
 
+    def _demand(self, demand: Amounts) -> None:
+        self._reclaimer = replace(self._reclaimer, demand=demand)
+        self._rights = ReclaimRights(self._table, self._reclaimer, frozenset(self._ranks))
+
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
         return tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
         tally = rights.tally()
+        for charge in self._held_for_others(units):
+            tally.take(charge)
         refusals = [(self._take(tally, charge), chunk) for charge, chunk in self._charges(units)]
         return {unit: refusal.message for refusal, chunk in refusals if refusal for unit in chunk}
+
+    def _held_for_others(self, units: Sequence[Unit]) -> Iterator[VictimCharge]:
+        """Yield the places that the victims' queues hold for replacements in other gangs, which may never come."""
+        holds = self._cluster.holds.of_kind(REPLACEMENT)
+        running = {one.job.queue for one in occupants_of(units) if one.hold is None} if holds else ()
+        jobs = {unit.job.key for unit in units} if running else ()
+        for hold in holds if running else ():
+            if (charge := hold.charge) and charge.queue in running and JobKey(*hold.beneficiary) not in jobs:
+                yield VictimCharge(queue=charge.queue, amounts=charge.amounts, surplus=charge.amounts)
 
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
         charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
@@ -75,7 +112,9 @@ class Reclaim(Rights):
 
     def _queue_protection(self, queue: str, demand: Amounts) -> str:
         """Return why not even the smallest victim may be taken from the queue."""
-        found = [self._rights.protection(VictimCharge(queue=queue, amounts={name: 1})) for name in sorted(demand)]
+        # Devices first: the quota of cpu is mostly unlimited, and says nothing.
+        names = sorted(demand, key=lambda name: (name in NODE_RESOURCES, name))
+        found = [self._rights.protection(VictimCharge(queue=queue, amounts={name: 1})) for name in names]
         return found[0].message if found and found[0] and all(found) else ""
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
@@ -99,11 +138,16 @@ class Reclaim(Rights):
         cluster, claims = self._cluster, [claim for one in unit.occupants for claim in one.claims]
         uids = (user.uid for claim in claims for user in claim.status.reserved_for)
         groups = {ObjectKey(one.key.namespace, one.reserving_group) for one in claims if one.reserving_group}
-        members = map(cluster.pod, sorted(key for one in groups for key in cluster.jobs.kubernetes.members_of(one)))
-        return [*filter(None, map(self._occupants.by_uid.get, uids)), *self._occupants.of(filter(None, members))]
+        found = list(filter(None, map(self._occupants.by_uid.get, uids)))
+        if groups:
+            members = sorted(key for one in groups for key in cluster.jobs.kubernetes.members_of(one))
+            found += self._occupants.of(filter(None, map(cluster.pod, members)))
+        return found
 
     def _chunks(self, units: Sequence[Unit]) -> list[list[Unit]]:
         """Return the units in sets that are charged together, because they share pods or claims."""
+        if len(units) == 1:
+            return [list(units)]
         chunks: dict[Unit, list[Unit]] = {}
         first_with: dict[Occupant, Unit] = {}
         for unit in units:
@@ -153,3 +197,12 @@ class ReclaimAndPreempt(Reclaim):
     def _queue_rank(self, standing: Standing) -> int | str:
         is_preempted = standing.queue == self._job.queue and standing.priority < self._job.priority
         return -1 if is_preempted else super()._queue_rank(standing)
+
+
+def _being_moved(cluster: Cluster) -> dict[str, Amounts]:
+    """Return, by queue, the charges of moved pods that are leaving. Once they are gone, their holds are charged."""
+    found: dict[str, Amounts] = {}
+    for move in cluster.holds.of_kind(MOVE):
+        if move.charge is not None and cluster.placements.takes_room(move.id):
+            found[move.charge.queue] = plus(found.get(move.charge.queue, NO_AMOUNTS), move.charge.amounts)
+    return found

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from dra_scheduling.model.bindrequests import CONSOLIDATE, PREEMPT
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.units import FREE, Tier, Unit
@@ -43,6 +44,10 @@ class Rights:
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:  # noqa: ARG002 - by default all may go
         """Return the units that may not go together with the others, each with the reason."""
         return {}
+
+    def for_placed(self, pods: Sequence[Pod]) -> "Rights":  # noqa: ARG002 - by default the job's size does not count
+        """Return the rights of the job if exactly these of its pods are placed."""
+        return self
 
     def _queue_rank(self, standing: Standing) -> int | str:
         """Return the place of such pods' queue among the victims, or why their queue or priority protects them."""
@@ -92,6 +97,21 @@ class SystemPreempt(Preempt):
         return ""
 
 
+class AwaitLeaving(Rights):
+    """There are no victims. A running gang takes the place of terminating pods, and is not stale meanwhile."""
+
+    reason = PREEMPT
+    title = "terminating pods"
+
+    @property
+    def is_relevant(self) -> bool:
+        """Whether any pod is leaving."""
+        return bool(self.tiers)
+
+    def _queue_rank(self, standing: Standing) -> int | str:  # noqa: ARG002 - nobody is evicted
+        return "not terminating"
+
+
 class Consolidate(Rights):
     """Victims are preemptible pods whose replacements fit on other nodes."""
 
@@ -100,9 +120,13 @@ class Consolidate(Rights):
 
     def protection(self, unit: Unit) -> str:
         """Return why the unit would not come back elsewhere."""
+        if any(one.hold for one in unit.occupants):
+            return "held for a later pod"
         pods = [one.pod for one in unit.occupants]
         if any(pod.metadata.controller is None for pod in pods):
             return "without a controller"
+        if not all(map(self._cluster.jobs.comes_back, pods)):
+            return "not known to come back"
         has_named_claim = any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims)
         return "tied to a named ResourceClaim" if has_named_claim else ""
 

@@ -35,6 +35,8 @@ class EvictionSettings(Value, frozen=True, kw_only=True):
     budgets: BudgetPolicy = BudgetPolicy.RESPECT
     consolidation: bool = True
     steps: int = 100_000
+    brake: bool = True
+    """Whether a job that is evicted again and again is spared for a while."""
 
 
 DEFAULT_EVICTION = EvictionSettings()

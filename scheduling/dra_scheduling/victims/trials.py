@@ -62,11 +62,11 @@ class Trials:
         before, self._gone = self._gone, dict.fromkeys(victims)
         for one in before:
             if one not in self._gone:
-                self._statement.restore(one.pod)
+                one.restore(self._statement)
                 self.steps += EVICTION_STEPS
         for one in self._gone:
             if one not in before:
-                self._statement.evict(one.pod, EvictedAs.GONE)
+                one.evict(self._statement)
                 self.steps += EVICTION_STEPS
         self._statement.unreserve_only(freed_group_claims(self._cluster, self._gone, self._pods))
 

@@ -180,6 +180,8 @@ def _surplus(occupants: Occupants, members: Sequence[Occupant]) -> Iterator[tupl
         if one in gone or broken is job.root or (broken is None and _is_of_minimum(one, leaves[one.leaf], gone)):
             continue
         together = {one} if broken is None else {pod for leaf in broken.leaves() for pod in leaves.get(leaf.name, ())}
+        if any(occupants.cluster.jobs.is_vital(other.pod) for other in together):
+            continue
         for other in together - gone:
             counts[other.leaf] -= 1
         gone |= together

@@ -55,7 +55,7 @@ class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
 class VictimSearch:
     """One search, the most promising domain first."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913 - the terms of one search
         self,
         occupants: Occupants,
         preemptor: Preemptor,
@@ -63,10 +63,12 @@ class VictimSearch:
         trials: Trials,
         policy: BudgetPolicy,
         now: float,
+        *,
+        brake: bool = True,
     ) -> None:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
         self._candidates = Candidates(occupants, preemptor, rights.tiers)
-        self._protections = Protections(occupants, preemptor, rights, now)
+        self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
         self._occupants, self._on = occupants, occupants.on
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
@@ -183,16 +185,17 @@ class VictimSearch:
                 return found
         return None
 
-    def _offenders(self, units: Sequence[Unit]) -> dict[Unit, str]:
+    def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
+        rights = self._rights.for_placed([one.pod for one in placed]) if placed else self._rights
         found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
         paid = [unit for unit in units if unit.tier != FREE and unit not in found]
         violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
         found |= {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
-        return found | dict(self._rights.unjustified([unit for unit in paid if unit not in found]))
+        return found | dict(rights.unjustified([unit for unit in paid if unit not in found]))
 
     def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
         """Return the solution as victims, or the units that may not be among them."""
-        if offenders := self._offenders(solution.units):
+        if offenders := self._offenders(solution.units, solution.assignments):
             return offenders
         pods = occupants_of(solution.units)
         moves: dict[str, Assignment] = {}

@@ -78,6 +78,7 @@ def _with(value: object, steps: list[object], part: object) -> object:
 
 _PLACE = re.compile(r"(?P<problem>.*) - at `(?P<key>key` in `)?(?P<path>\$.*)`", re.DOTALL)
 _OTHER_TYPE = re.compile(r"Expected `(?P<expected>[^`]+)`(?:, got `(?P<got>[^`]+)`)?")
+_OTHER_FORM = re.compile(r"Expected `str` matching regex '(?P<pattern>.*)'")
 _MISSING_FIELD = re.compile(r"Object missing required field `(?P<name>[^`]+)`")
 _TYPES = {
     "array": "a list",
@@ -116,6 +117,8 @@ def _in_words(problem: str) -> str:
     missing = _MISSING_FIELD.fullmatch(problem)
     if missing is not None:
         return missing_field(missing["name"])
+    if (form := _OTHER_FORM.fullmatch(problem)) is not None:
+        return f"expected a string that matches {form['pattern']}"
     other = _OTHER_TYPE.fullmatch(problem)
     if other is None:
         return problem

@@ -6,7 +6,8 @@ from typing import TypeVar, cast
 import msgspec
 
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.formats import json_problem
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
@@ -17,8 +18,9 @@ from dra_scheduling.model.podgroups import PodGroup, Topology
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_decision, restored_minimums
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
-from dra_scheduling.wire.guarded_fields import with_guard, without_guard
+from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard
 from dra_scheduling.wire.interning import share_node, share_parts, share_pod
 from dra_scheduling.wire.wire_faults import faults, unknown_fields
 from kube_cel.quantity import Quantity
@@ -102,7 +104,9 @@ def read_as(kind: type[T], raw: object) -> T:
     elif isinstance(value, ResourceSlice):
         share_parts(value)
     elif isinstance(value, BindRequest):
-        value = cast("T", without_guard(value))
+        value = cast("T", _as_decided(value))
+    elif isinstance(value, PodGroup) and CARRIED_ANNOTATION in value.metadata.annotations:
+        value = cast("T", restored_minimums(value))
     metadata = getattr(value, "metadata", None)
     if kind in API_OF and not getattr(metadata, "name", ""):
         raise InvalidObjectError(_subject(raw, kind.__name__), "$.metadata.name", "expected a name")
@@ -142,6 +146,19 @@ def write_value(value: Value) -> dict[str, object]:
 def key_of(value: KubernetesObject) -> ObjectKey:
     """Return namespace and name; the namespace of a cluster-scoped object is empty."""
     return ObjectKey(value.metadata.namespace, value.metadata.name)
+
+
+def _as_decided(request: BindRequest) -> BindRequest:
+    text = request.metadata.annotations.get(CARRIED_ANNOTATION)
+    if text is None:
+        return without_guard(request)
+    if json_problem(text):
+        return refused(request)
+    try:
+        carried = _convert(BindRequestSpec, msgspec.json.decode(text))
+    except msgspec.DecodeError:
+        carried = None
+    return without_guard(restored_decision(request, carried))
 
 
 def _kind_of(raw: object) -> type[KubernetesObject] | None:

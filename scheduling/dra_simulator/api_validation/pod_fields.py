@@ -26,6 +26,7 @@ from dra_simulator.api_validation.validators import (
     unique,
 )
 from dra_simulator.api_validation.volume_fields import POD_VOLUMES
+from kube_cel.functions_kube import has_shape
 from kube_cel.quantity import NANO_PER_UNIT
 
 CLAIM_SOURCES = ("resourceClaimName", "resourceClaimTemplateName")
@@ -89,7 +90,18 @@ def _is_for_containers(name: str) -> bool:
 _OF_CONTAINER = all_of(keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
 _OF_POD = all_of(keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
 _CONTAINER_RESOURCES = all_of(at("requests", _OF_CONTAINER), at("limits", _OF_CONTAINER), _within_limits)
+_PORT = text(lambda port: 0 <= nano_of(port) <= nano_of(65535), "a port up to 65535")
+_CONTAINER = all_of(
+    at("name", DNS_LABEL),
+    at("imagePullPolicy", one_of("Always", "IfNotPresent", "Never")),
+    at("ports.*", at("containerPort", _PORT), at("hostPort", _PORT), at("protocol", one_of("TCP", "UDP", "SCTP"))),
+)
+_NAME_IF_ANY = text(lambda name: not name or has_shape("dns1123Subdomain", name), "a DNS subdomain, such as gpu-1")
 _POD_SPEC = all_of(
+    at("containers.*", _CONTAINER),
+    at("initContainers.*", _CONTAINER),
+    at("restartPolicy", one_of("Always", "OnFailure", "Never")),
+    *(at(field, _NAME_IF_ANY) for field in ("nodeName", "priorityClassName", "runtimeClassName", "serviceAccountName")),
     unique("resourceClaims.*.name"),
     at("resourceClaims.*", required("name", DNS_LABEL), _one_source, *(at(one, OBJECT_NAME) for one in CLAIM_SOURCES)),
     unique("containers.*.name", "initContainers.*.name"),

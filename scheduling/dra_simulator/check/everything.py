@@ -19,6 +19,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.topology.pod_terms import terms_of
 from dra_scheduling.wire import KubernetesObject
+from dra_simulator.api_validation.request_fields import claim_faults
 from dra_simulator.check.classes import class_remarks
 from dra_simulator.check.empty_cluster import EmptyCluster
 from dra_simulator.check.findings import Finding, Remark, Remarks, Severity
@@ -28,6 +29,7 @@ from dra_simulator.check.job_metadata import metadata_remarks, priority_class_re
 from dra_simulator.check.offer import OfferedDevices
 from dra_simulator.check.pods import CONTAINERS, Surroundings, pod_remarks
 from dra_simulator.check.pools import pool_remarks
+from dra_simulator.check.produced_nodes import ProducedNodes
 from dra_simulator.check.queue_objects import QueueChecks
 from dra_simulator.check.requests import Input, claim_remarks
 from dra_simulator.check.slices import slice_remarks
@@ -64,7 +66,8 @@ def check(world: World, features: Features = DEFAULT_FEATURES) -> tuple[Finding,
         for one in world.unknown
     }
     problems = set(map(Finding.of_problem, (*world.problems, *world.stored_anyway)))
-    return tuple(sorted({*_besides(found, problems), *unknown, *problems}))
+    warnings = (Finding.of_problem(one, Severity.WARNING) for one in world.warnings)
+    return tuple(sorted({*_besides(found, problems), *unknown, *problems, *warnings}))
 
 
 def _besides(found: Iterable[Finding], problems: Iterable[Finding]) -> Iterator[Finding]:
@@ -87,6 +90,7 @@ class _Checks:
             self._index.apply(device_class)
         slices = world.of(ResourceSlice)
         self._supply = Supply(world, features)
+        self._produced = ProducedNodes(world, features)
         promised = (resource_slice for _, one in sorted(self._supply.expanded.items()) for resource_slice in one.slices)
         self._given = Input(self._index.classes, OfferedDevices((*slices, *promised), features))
         self._fitting = Fitting(world, self._index, features, self._supply)
@@ -135,7 +139,7 @@ class _Checks:
             case DeviceTaintRule():
                 yield from rule_remarks(value, self._published)
             case InstanceType():
-                yield from self._supply.type_remarks(value)
+                yield from self._of_type(value)
             case NodePool():
                 yield from self._supply.pool_remarks(value)
             case Pod() if value.key in self._replicas:
@@ -144,6 +148,11 @@ class _Checks:
                 yield from self._queues.remarks(value)
                 yield from self._groups.remarks(value)
                 yield from self._storage.remarks(value)
+
+    def _of_type(self, value: InstanceType) -> Remarks:
+        yield from self._supply.type_remarks(value)
+        if (expanded := self._supply.expanded.get(value.name)) is not None:
+            yield from self._produced.remarks(value, expanded)
 
     def _of_pod(self, pod: Pod, replicas: Sequence[Pod]) -> Remarks:
         of_devices = list(pod_remarks(pod, self._around))
@@ -191,7 +200,7 @@ class _Checks:
         yield from remarks
         # What cannot be served for a reason that has its own path needs no second remark.
         is_plain = any(remark.severity is Severity.ERROR or ".exactly" in remark.path for remark in remarks)
-        if wanting and not is_plain:
+        if wanting and not is_plain and not any(claim_faults(spec, path)):
             yield from self._fitting.remarks(wanting, spec, f"{path}.devices")
 
 

@@ -1,10 +1,11 @@
 """One thing that is wrong (`error`) or suspicious (`warning`) in one object."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from enum import StrEnum
 
 import msgspec
 
+from dra_simulator.output import Block, counted, paragraph
 from dra_simulator.problems import InputProblem
 
 
@@ -33,18 +34,29 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True, order=True):
     message: str
 
     @staticmethod
-    def of_problem(problem: InputProblem) -> "Finding":
-        """Return the finding that an unusable object is."""
+    def of_problem(problem: InputProblem, severity: Severity = Severity.ERROR) -> "Finding":
+        """Return the finding that a problem of the input is."""
         return Finding(
             file=problem.file,
             object=problem.object,
             path=problem.path,
-            severity=Severity.ERROR,
+            severity=severity,
             message=problem.message,
         )
 
 
 Remarks = Iterator[Remark]
+
+
+def findings_blocks(findings: Sequence[Finding], told: Collection[Finding] = ()) -> list[Block]:
+    """Return one line a finding, and how many there are; those that were `told` elsewhere are only counted."""
+    left = [item for item in findings if item not in told]
+    lines = (f"{item.severity}: {item.file}: {item.object}: {item.path}: {item.message}" for item in left)
+    errors = sum(item.severity is Severity.ERROR for item in findings)
+    text = paragraph(lines)
+    unread = f" ({len(told)} for unusable input, listed on standard error)" if told else ""
+    figures = f"{counted(errors, 'error')}{unread}, {counted(len(findings) - errors, 'warning')}"
+    return [text, figures] if text else [figures]
 
 
 def error(path: str, message: str) -> Remark:

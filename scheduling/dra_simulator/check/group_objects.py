@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dra_scheduling.basics.reasons import Refusal, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.topology_domains import levels_of
+from dra_scheduling.jobs.ignored_topology import ignored_levels
 from dra_scheduling.jobs.job import POD_GROUP, Job, JobKey
 from dra_scheduling.jobs.membership import GroupSource
 from dra_scheduling.jobs.staleness import progress
@@ -67,8 +68,12 @@ class GroupChecks:
                     yield from self._constraint_remarks(job, constraint, path)
 
     def pod_remarks(self, pod: Pod) -> Remarks:
-        """Yield why a pending pod cannot join the group that it names."""
+        """Yield the topology of a pod that its job ignores, and why a pending pod cannot join the group it names."""
         member = self.jobs.membership(pod)
+        if pod.spec.scheduler_name in self._cluster.scheduler_names and (own := self.jobs.job_of(pod)).fault is None:
+            for name, level in ignored_levels(own, self.jobs.leaf_of(own, pod), pod):
+                message = f'"{level}" is ignored: {own.key} has no such constraint; set it on the workload or the group'
+                yield warning(f'$.metadata.annotations["{name}"]', message)
         if member is None or pod.spec.node_name:
             return
         key, job = member.job, self.jobs.get(member.job)
@@ -93,9 +98,10 @@ class GroupChecks:
 
     def _member_remarks(self, job: Job) -> Remarks:
         members = self.jobs.members(job)
+        counts = Counter(self.jobs.leaf_of(job, pod) for pod in members)
         if not members and self._has_pods and job.is_gang:
             yield warning("$.metadata.name", "no pod of the input belongs to this group")
-        elif members and not job.root.is_satisfied(Counter(self.jobs.leaf_of(job, pod) for pod in members)):
+        elif members and not job.root.is_satisfied(counts + self.jobs.completed_and_gone(job)):
             found = progress(self.jobs, job, "", members)
             yield warning("$.spec", f"the minimum is above the members: only {found} exist, so none of them starts")
 

@@ -6,13 +6,14 @@ from typing import NamedTuple
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.indexed_slice import IndexedSlice
 from dra_scheduling.model.ids import PoolKey
 from dra_scheduling.model.slices import DeviceSelector, ResourceSlice
-from dra_simulator.check.findings import Remarks, error, warning
-from kube_cel import CompileError, Program, admission_problem, compile_selector
+from dra_simulator.check.findings import Remarks, warning
+from kube_cel import CompileError, Program, compile_selector
 
 
 class Choice(msgspec.Struct, frozen=True, eq=False):
@@ -96,21 +97,6 @@ def programs_of(selectors: Sequence[DeviceSelector]) -> tuple[Program, ...] | No
     return programs if len(programs) == len(compiled) else None
 
 
-def compile_remarks(selectors: Sequence[DeviceSelector], path: str) -> Remarks:
-    """Yield an error for each selector that does not compile or costs too much; `path` leads to the list."""
-    for number, selector in enumerate(selectors):
-        here = f"{path}[{number}].cel"
-        if selector.cel is None:
-            yield error(here, "expected a CEL selector")
-            continue
-        compiled = _compiled(selector.cel.expression)
-        if isinstance(compiled, CompileError):
-            place = f"line {compiled.line}, column {compiled.column}"
-            yield error(f"{here}.expression", f"does not compile: {' '.join(compiled.problem.split())} ({place})")
-        elif (refusal := admission_problem(selector.cel.expression)) is not None:
-            yield error(f"{here}.expression", f"the API server refuses it: {refusal}")
-
-
 def match_remarks(selectors: Sequence[DeviceSelector], path: str, offer: OfferedDevices, among: Among) -> Remarks:
     """Yield a warning for the selector that leaves no device of those that are there."""
     programs = programs_of(selectors)
@@ -150,3 +136,6 @@ def _compiled(expression: str) -> Program | CompileError:
         return compile_selector(expression)
     except CompileError as failure:
         return failure
+
+
+keep_old_names(__name__)

@@ -32,16 +32,23 @@ def pool_remarks(slices: Iterable[ResourceSlice], features: Features) -> Found:
     problems = dict(index.problems())
     found: defaultdict[str, list[Remark]] = defaultdict(list)
     for key, mates in newest.items():
-        shown = [*_disagreements(mates), *_repetitions(mates), *_emptiness(mates)]
-        if features.has(PARTITIONABLE_DEVICES):
-            shown += _undefined_counters(mates)
         problem = problems.get(key)
-        if problem is not None and not any(at.remark.path != "$.spec.devices" for at in shown):
+        shown = list(_emptiness(mates))
+        if problem is not None:
             grade = warning if problem.reason == INCOMPLETE else error
-            shown = [At(mates[0].metadata.name, grade("$.spec.pool", _closed(key, problem.text)))]
+            whole = At(mates[0].metadata.name, grade("$.spec.pool", _closed(key, problem.text)))
+            shown = [*places, *shown] if (places := list(_places(mates, features))) else [whole]
         for at in shown:
             found[at.name].append(at.remark)
     return {name: tuple(remarks) for name, remarks in found.items()}
+
+
+def _places(mates: list[ResourceSlice], features: Features) -> Iterator[At]:
+    """Yield the fields to mend in a pool that the allocator refuses."""
+    yield from _disagreements(mates)
+    yield from _repetitions(mates)
+    if features.has(PARTITIONABLE_DEVICES):
+        yield from _undefined_counters(mates)
 
 
 def _disagreements(mates: list[ResourceSlice]) -> Iterator[At]:

@@ -88,7 +88,8 @@ class Supply:
         group = value.spec.template.spec.node_class_ref.group
         if group != OWN_GROUP:
             yield warning(
-                f"{TEMPLATE}.nodeClassRef.group", f"others make the nodes of {group}, the operator only plans with them"
+                f"{TEMPLATE}.nodeClassRef.group",
+                f"others make the nodes of {group}; the operator orders some only with DRA_NODECLAIMS=karpenter",
             )
         template = self.cluster.inventory.template(value.name)
         if faults or template is None or not self.expanded:

@@ -1,20 +1,17 @@
-"""DeviceTaintRules: those that taint no device of the input, and effects that mean nothing."""
+"""DeviceTaintRules: those that taint no device of the input."""
 
 from collections.abc import Iterable
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.slices import ResourceSlice
-from dra_simulator.check.findings import Remarks, error, warning
-
-EFFECTS = ("NoSchedule", "NoExecute", "None")
+from dra_simulator.check.findings import Remarks, warning
 
 
 def rule_remarks(rule: DeviceTaintRule, published: frozenset[DeviceID]) -> Remarks:
-    """Yield what is wrong or suspicious in a rule, held against the devices of the input."""
-    effect, selector = rule.spec.taint.effect, rule.spec.device_selector
-    if effect not in EFFECTS:
-        yield error("$.spec.taint.effect", f"expected one of {', '.join(EFFECTS)}, got {effect or 'nothing'}")
+    """Yield what is suspicious in a rule, held against the devices of the input."""
+    selector = rule.spec.device_selector
     if selector is None:
         yield warning("$.spec.deviceSelector", "taints no device: without a selector a rule selects none")
     elif published and not any(map(selector.selects, published)):
@@ -28,3 +25,6 @@ def devices_of(slices: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
         for value in slices
         for device in value.spec.devices
     )
+
+
+keep_old_names(__name__)

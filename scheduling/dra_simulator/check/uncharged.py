@@ -2,7 +2,7 @@
 
 from collections.abc import Container, Mapping
 
-from dra_scheduling.charges.device_measure import extended_names_of
+from dra_scheduling.charges.device_measure import counts_for
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.queues.amounts import GPU
@@ -18,7 +18,7 @@ def uncharged_remarks(
     """Yield a warning where a class or its extended resource gets around a quota. `offered` is by device plugins."""
     name = device_class.spec.extended_resource_name
     for one in (cluster.charges.gpu, *cluster.queues.device_resources.values()) if cluster.queues else ():
-        has_class, has_name = device_class.metadata.name in one.device_classes, name in extended_names_of(one)
+        has_class, has_name = device_class.metadata.name in one.device_classes, counts_for(one, name)
         listing = listing_advice(one.name)
         if has_name and not has_class:
             yield warning(PATH, f"{name} counts as {one.name}, but claims for this class are free: {listing}")

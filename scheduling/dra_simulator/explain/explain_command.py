@@ -1,33 +1,67 @@
-"""`dra explain pod`: explains a pod of a live cluster or of files, and changes nothing."""
+"""`dra explain`: explains a pod or a workload of a live cluster or of files, and changes nothing."""
 
 import argparse
-import sys
+from collections.abc import Sequence
+from itertools import islice
+
+from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.score_profiles import profile_named
 from dra_scheduling.model.pods import Pod
-from dra_simulator.access import LiveCluster
-from dra_simulator.arguments import topology_args_of
+from dra_scheduling.model.workloads import BatchJob
+from dra_simulator.complete import ManifestSubject, subject_of
 from dra_simulator.eviction_flags import eviction_of
 from dra_simulator.explain.explain_json import explanation_as_json
-from dra_simulator.explain.explain_pod import explain_with_supply
+from dra_simulator.explain.explain_pod import Explanation, explain, explain_with_supply, state_text
 from dra_simulator.explain.explain_text import explanation_blocks
+from dra_simulator.explain.workload_pods import WorkloadIndex
 from dra_simulator.identity import pod_called
-from dra_simulator.launch.nodeclaim_progress import time_now
-from dra_simulator.live import DONE, everything, objects_of
-from dra_simulator.output import emit
-from dra_simulator.problems import UnusableInputError
+from dra_simulator.kind_words import means
+from dra_simulator.listings import Item, Listing, run_listing
+from dra_simulator.output import Block, Table, counted
+from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.queues import first_of
+from dra_simulator.scheduler_flags import topology_args_of
+from dra_simulator.snapshots import ReadScope, Snapshot
+from dra_simulator.written_state import written_reason
+
+UNSEEN = "The verdict of each node needs the right to list nodes, devices and the pods of all namespaces."
+MOST_COMPARED = 8
+"""Among so many different pending pods of a workload, one is looked for that no node takes."""
 
 
 def run_explain(arguments: argparse.Namespace) -> int:
     """Show the verdict of every node on a pod, without scheduling any other. Raises `UnusableInputError`."""
-    if arguments.paths:
-        (objects, now, problems), namespace, source = objects_of(arguments), "default", "input"
-    else:
-        live = LiveCluster(arguments.context)
-        objects, now, problems, namespace, source = everything(live), time_now(), (), live.namespace, "cluster"
-    if problems:
-        raise UnusableInputError(*problems)
+    # Where the user may not list the pods of all namespaces, this one is asked.
+    arguments.namespace = arguments.name.rpartition("/")[0] or arguments.namespace
+    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED)
+
+
+def _listing(snapshot: Snapshot) -> Listing:
+    if snapshot.problems:
+        raise UnusableInputError(*snapshot.problems)
+    arguments, cluster = snapshot.arguments, _new_cluster(snapshot)
+    own, _, name = arguments.name.rpartition("/")
+    namespace = own or (None if arguments.all_namespaces else arguments.namespace or snapshot.namespace)
+    if not means(arguments.what, "Pod"):
+        if not name:
+            raise UnusableInputError(InputProblem("explain", arguments.what, "-", "expected a name, or pods -l"))
+        subject, pods = WorkloadIndex(snapshot, cluster).named(arguments.what, name, namespace)
+        pods = [pod for pod in pods if arguments.selector.matches(pod.metadata.labels)]
+        return _of_pods(snapshot, cluster, str(subject), pods, _why_no_pods(snapshot, subject))
+    pods = [pod for pod in snapshot.of(Pod) if arguments.selector.matches(pod.metadata.labels)]
+    if not name:
+        pods = [pod for pod in pods if namespace in {None, pod.key.namespace}]
+        return _of_pods(snapshot, cluster, f"Selector {arguments.selector.text}", pods, "")
+    homes = [pod.key.namespace for pod in pods if pod.key.name == name]
+    pod = pod_called(name, pods, namespace or (homes[0] if len(homes) == 1 else snapshot.namespace), snapshot.source)
+    return _single(f"Pod {pod.key}", *_explained(snapshot, cluster, pod))
+
+
+def _new_cluster(snapshot: Snapshot) -> Cluster:
+    """Return a cluster for one explanation, which adds stand-ins and holds to it."""
+    arguments = snapshot.arguments
     cluster = Cluster(
         arguments.scheduler_names,
         features=arguments.features,
@@ -35,10 +69,72 @@ def run_explain(arguments: argparse.Namespace) -> int:
         topology_args=topology_args_of(arguments),
         gpu=arguments.gpu,
     )
-    for value in objects:
+    for value in snapshot.objects:
         cluster.apply(value)
-    pods = (value for value in objects if isinstance(value, Pod))
-    pod = pod_called(arguments.name, pods, arguments.namespace or namespace, source)
-    explanation = explain_with_supply(cluster, pod, now, eviction_of(arguments))
-    emit(explanation_as_json(explanation), explanation_blocks(explanation), arguments.output, sys.stdout)
-    return DONE
+    return cluster
+
+
+def _of_pods(snapshot: Snapshot, cluster: Cluster, title: str, pods: Sequence[Pod], why_none: str) -> Listing:
+    """Return the pods by state, and the explanation of the one that says most about why they wait."""
+    states = {pod.key: "pending" if cluster.is_pending(pod) else state_text(cluster, pod) for pod in pods}
+    by_state: dict[str, list[Pod]] = {}
+    for pod in pods:
+        by_state.setdefault(states[pod.key], []).append(pod)
+    pending = by_state.get("pending", [])
+    summary = f"{len(pending)} of {counted(len(pods), 'pod')} pending" if pods else f"no pods{why_none}"
+    item = {
+        "workload": title,
+        "summary": summary,
+        "pods": [{"pod": str(key), "outcome": state} for key, state in states.items()],
+    }
+    rows = tuple((first_of(some), state) for state, some in by_state.items())
+    blocks: list[Block] = [f"{title}: {summary}", Table(headers=("PODS", "STATE"), rows=rows)]
+    if not pending:
+        return _single(title, item, blocks)
+    told = (pod for pod in pending if written_reason([pod]))
+    telling = next(told, pending[0]) if snapshot.is_partial else _most_telling(cluster, pending)
+    explanation, more = _explained(snapshot, cluster, telling)
+    return _single(title, {**item, **explanation}, [*blocks, *more])
+
+
+def _most_telling(cluster: Cluster, pending: Sequence[Pod]) -> Pod:
+    """Return a pod that no node takes, else the first: a launcher that fits says nothing about its workers."""
+    kinds: dict[str, Pod] = {}
+    for pod in pending:
+        spec = pod.spec
+        kinds.setdefault(repr((spec.containers, spec.resource_claims, spec.node_selector, spec.affinity)), pod)
+    compared = islice(kinds.values(), MOST_COMPARED if len(kinds) > 1 else 0)
+    return next((pod for pod in compared if not any(one.fits for one in explain(cluster, pod).nodes)), pending[0])
+
+
+def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
+    if any(job.spec.suspend for job in snapshot.of(BatchJob) if subject_of(job) == subject):
+        return ", because it is suspended"
+    return ". Its status and events say why its controller creates none (kubectl describe)"
+
+
+def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
+    if snapshot.is_partial:
+        return _as_written(cluster, pod)
+    explanation = explain_with_supply(cluster, pod, snapshot.now, eviction_of(snapshot.arguments))
+    return explanation_as_json(explanation), explanation_blocks(explanation)
+
+
+def _as_written(cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
+    """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
+    is_pending = cluster.is_pending(pod)
+    found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=())
+    written = None if pod.spec.node_name else written_reason([pod])
+    condition = None if written is None else {"reason": written.reason, "message": written.message}
+    blocks = explanation_blocks(found)
+    if written is not None:
+        blocks.append(f"{written.reason}: {written.message}")
+    if is_pending:
+        blocks.append(
+            f"{'This is the condition PodScheduled' if written else 'The scheduler has not decided yet'}. {UNSEEN}"
+        )
+    return {**explanation_as_json(found), "partial": True, "condition": condition}, blocks
+
+
+def _single(name: str, item: Item, blocks: Sequence[Block]) -> Listing:
+    return Listing({name: item}, lambda _: blocks, is_single=True)

@@ -1,4 +1,4 @@
-"""An explanation as JSON; `docs/simulator.md` describes it."""
+"""An explanation as JSON; `docs/reference/cli.md` describes it."""
 
 import msgspec
 
@@ -28,6 +28,8 @@ def explanation_as_json(explanation: Explanation) -> dict[str, object]:
         "nodes": [_group(group) for group in explanation.nodes],
         "nearestMiss": None if miss is None else _miss(miss),
         "supply": None if explanation.supply is None else supply_in_plain_values(explanation.supply),
+        **({"newNode": msgspec.to_builtins(explanation.source)} if explanation.source else {}),
+        **({"holds": msgspec.to_builtins(explanation.holds)} if explanation.holds else {}),
     }
 
 

@@ -10,17 +10,23 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import FoldedReason, Refusal, fold
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster, pod_refusals
+from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.gang_batches import node_holds
+from dra_scheduling.cycle.lent_holds import lent_by_trial
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.stand_ins import add_stand_ins
 from dra_scheduling.model.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.provisioning import Nomination, keeper_of
 from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, EvictionSettings
 from dra_simulator.explain.domain_rows import TermDomains, term_domains
 from dra_simulator.explain.held_devices import HeldDevice, held_by
+from dra_simulator.explain.hold_rows import HoldRow, hold_rows
 from dra_simulator.explain.job_rows import JobExplanation, explain_job
 from dra_simulator.explain.node_rows import NodeGroup, NodeView, folded, view_of
+from dra_simulator.explain.node_source import NodeSource, node_source
 from dra_simulator.explain.remedies import POD_REMEDIES
 from dra_simulator.explain.score_rows import ScoreGroup, score_groups
 from dra_simulator.explain.single_changes import single_changes
@@ -61,7 +67,10 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     domains: tuple[TermDomains, ...] = ()
     scores: tuple[ScoreGroup, ...] = ()
     job: JobExplanation | None = None
+    holds: tuple[HoldRow, ...] = ()
     queues: QueueReport = QueueReport()
+    lacks_nodes: bool = False
+    source: NodeSource | None = None
 
     @property
     def remedies(self) -> list[str]:
@@ -129,6 +138,8 @@ def explain_with_supply(
     cluster: Cluster, pod: Pod, now: str, eviction: EvictionSettings = DEFAULT_EVICTION
 ) -> Explanation:
     """Return the explanation of a pod as the cluster is at this time (RFC 3339), nodes to be included."""
+    cluster.holds.expire(seconds_of(now))
+    add_stand_ins(cluster, pod)
     pending = filter(cluster.is_pending, cluster.placements.pods.values())
     cluster.gang_nodes.update(node_holds(cluster, pending, {}, seconds_of(now)))
     explanation = _with_job(cluster, pod, eviction, seconds_of(now))
@@ -136,18 +147,23 @@ def explain_with_supply(
     is_settled = (
         bool(explanation.reasons) or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)
     )
-    if is_settled or not (inventory.pools or inventory.claims):
-        return explanation
-    keeper = keeper_of(cluster, pod)
-    outcome = explanation.outcome if keeper is None else f"waits for NodeClaim {keeper.name}"
-    return msgspec.structs.replace(explanation, outcome=outcome, supply=explain_provisioning(cluster, pod, now))
+    if not is_settled and (inventory.pools or inventory.claims):
+        keeper = keeper_of(cluster, pod)
+        outcome = explanation.outcome if keeper is None else f"waits for NodeClaim {keeper.name}"
+        if keeper is not None and (answer := launch_answer(keeper)):
+            outcome += f", which is not launched yet: {answer}"
+        supply = explain_provisioning(cluster, pod, now)
+        explanation = msgspec.structs.replace(explanation, outcome=outcome, supply=supply)
+    return msgspec.structs.replace(explanation, source=node_source(cluster, pod, explanation.supply))
 
 
 def _with_job(cluster: Cluster, pod: Pod, eviction: EvictionSettings, time: float) -> Explanation:
     has_promise = cluster.placements.promise_of(pod.metadata.uid) is not None
-    with cluster.without_nomination(pod) if has_promise else nullcontext():
-        explanation = explain(cluster, pod)
-    job = explain_job(cluster, pod, eviction, time)
+    holds = hold_rows(cluster, pod)
+    with lent_by_trial(cluster, (pod, *other_members(cluster, pod)) if holds else ()):
+        with cluster.without_nomination(pod) if has_promise else nullcontext():
+            explanation = msgspec.structs.replace(explain(cluster, pod), holds=holds)
+        job = explain_job(cluster, pod, eviction, time)
     if job is None:
         return explanation
     path = {name: name for name in reversed(cluster.queues.path(job.queue))} if job.queue else {}
@@ -161,7 +177,7 @@ def explain(cluster: Cluster, pod: Pod) -> Explanation:
     volumes = tuple(volume_rows(cluster.volumes, pod))
     if not cluster.is_pending(pod):
         held = held_by(cluster, pod) if pod.spec.node_name and not pod.is_finished else ()
-        return Explanation(pod=pod, outcome=_state_text(cluster, pod), devices=held, volumes=volumes)
+        return Explanation(pod=pod, outcome=state_text(cluster, pod), devices=held, volumes=volumes)
     pod_class = class_of(cluster, pod)
     if isinstance(pod_class, Refusal):
         return Explanation(pod=pod, reasons=fold([pod_class]), volumes=volumes)
@@ -169,6 +185,7 @@ def explain(cluster: Cluster, pod: Pod) -> Explanation:
     return Explanation(
         pod=pod,
         nodes=groups,
+        lacks_nodes=not groups,
         nearest_miss=_nearest_miss(cluster, pod_class, groups),
         volumes=volumes,
         domains=tuple(term_domains(cluster, pod_class)),
@@ -193,7 +210,8 @@ def class_of(cluster: Cluster, pod: Pod) -> PodClass | Refusal:
     return pod_class if isinstance(pod_class, Refusal) else pod_class.apart(pod)
 
 
-def _state_text(cluster: Cluster, pod: Pod) -> str:
+def state_text(cluster: Cluster, pod: Pod) -> str:
+    """Return in words why a pod is not pending."""
     if pod.is_finished:
         return f"has finished ({pod.status.phase})"
     if pod.spec.node_name:

@@ -2,17 +2,18 @@
 
 from collections.abc import Iterator, Sequence
 
-from dra_scheduling.basics.reasons import FoldedReason
+from dra_scheduling.basics.reasons import FoldedReason, one_line
 from dra_scheduling.basics.resources import amount_text
 from dra_simulator.explain.domain_rows import domains_table
 from dra_simulator.explain.explain_pod import Explanation, NearestMiss
 from dra_simulator.explain.held_devices import held_table
+from dra_simulator.explain.hold_rows import holds_table
 from dra_simulator.explain.job_rows import job_blocks
 from dra_simulator.explain.node_rows import NodeGroup, ResourceServer, Served, group_title
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_simulator.explain.score_rows import score_blocks
 from dra_simulator.launch.host_tables import supply_blocks
-from dra_simulator.output import Block, Table
+from dra_simulator.output import Block, Table, paragraph
 from dra_simulator.storage.claim_states import volumes_table
 
 MOST_SHOWN = 20
@@ -20,13 +21,18 @@ MOST_SHOWN = 20
 
 
 def explanation_blocks(explanation: Explanation) -> list[Block]:
-    """Return what stands against the pod as such, what the nodes say, and what each request finds there."""
+    """Return what stands against the pod as such, what the nodes say, and who brings a new one."""
+    blocks = _verdicts(explanation)
+    return blocks if explanation.source is None else [*blocks, str(explanation.source)]
+
+
+def _verdicts(explanation: Explanation) -> list[Block]:
     title = f"Pod {explanation.pod.key}: {explanation.outcome}"
     job = [] if explanation.job is None else [*job_blocks(explanation.job), *explanation.queues.blocks]
     if explanation.reasons:
         lines = [reason.message for reason in explanation.reasons]
         lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]
-        return [title, *job, volumes_table(explanation.volumes), "\n".join(lines)]
+        return [title, *job, holds_table(explanation.holds), volumes_table(explanation.volumes), paragraph(lines)]
     shown = explanation.nodes[:MOST_SHOWN]
     fits = "would take the pod without its gang" if explanation.job and explanation.job.gang else "takes the pod"
     said = tuple((_called(group), _text(group.reasons) or fits) for group in shown)
@@ -36,6 +42,7 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
         held_table(explanation.devices),
         volumes_table(explanation.volumes),
         Table(headers=("NODES", "REASON"), rows=said),
+        holds_table(explanation.holds),
         domains_table(explanation.domains),
         Table(
             headers=("NODES", "EXTENDED RESOURCE", "WANTED", "SERVED BY", "FREE"),
@@ -46,13 +53,15 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
             rows=tuple((_called(group), *count_cells(count)) for group in shown for count in group.view.requests),
         ),
     ]
+    if explanation.lacks_nodes and explanation.supply is None:
+        blocks.append(one_line((), nodes=0))
     hidden = explanation.nodes[MOST_SHOWN:]
     if hidden:
         nodes = sum(len(group.names) for group in hidden)
         blocks.append(f"{nodes} more nodes in {len(hidden)} groups not shown (use -o json)")
     blocks += score_blocks(explanation.scores)
     if explanation.nearest_miss is not None:
-        blocks.append("\n".join(_miss_lines(explanation.nearest_miss)))
+        blocks.append(paragraph(_miss_lines(explanation.nearest_miss)))
     return blocks if explanation.supply is None else [*blocks, *supply_blocks(explanation.supply)]
 
 

@@ -10,6 +10,7 @@ from dra_scheduling.gangs.domain_choice import CLOSEST
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.actions import SearchResult, find_victims
@@ -105,7 +106,7 @@ def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) 
     return GangVerdict(
         minimum=_minimum(job.root),
         placed=len(cluster.jobs.placed(job)),
-        pending=sum(map(cluster.is_pending, cluster.jobs.members(job))),
+        pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
         verdict=_verdict(job, tried) if pods else "",
         level=job.root.constraint.required_topology_level,
         domains={

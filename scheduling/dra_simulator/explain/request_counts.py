@@ -140,7 +140,9 @@ def _kept(ask: FlatRequest, board: SearchSpace, ledger: Ledger) -> Counter[str]:
     """Count the usable devices that the request cannot have now, by what keeps them."""
     wish, kept = ask.alternative.wish, Counter[str]()
     for _, pool, free_devices in board.pools:
-        kept += _kept_in(pool, free_devices, ledger, pool.verdict(wish).usable & ~pool.available(wish, free_devices))
+        kept += _kept_in(
+            pool, free_devices, ledger, pool.verdict(wish).usable & ~pool.available_for(wish, free_devices)
+        )
     return kept
 
 

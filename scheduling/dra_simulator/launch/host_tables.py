@@ -11,7 +11,7 @@ from dra_scheduling.nodeclaims.launching import Instance, chosen
 from dra_simulator.explain.request_cells import COUNT_HEADERS, count_cells
 from dra_simulator.launch.host_views import ProvisioningExplanation, TypeGroup
 from dra_simulator.launch.simulated_provider import Catalogue
-from dra_simulator.output import Block, Table
+from dra_simulator.output import Block, Table, paragraph
 from kube_cel.quantity import NANO_PER_UNIT
 
 MOST_SHOWN = 20
@@ -68,7 +68,7 @@ def supply_blocks(explanation: ProvisioningExplanation) -> list[Block]:
     if hidden:
         types = sum(len(group.names) for group in hidden)
         blocks.append(f"{types} more instance types in {len(hidden)} groups not shown (use -o json)")
-    lines = "\n".join(_ending_lines(explanation))
+    lines = paragraph(_ending_lines(explanation))
     return [*blocks, lines] if lines else blocks
 
 

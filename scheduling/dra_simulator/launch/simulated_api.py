@@ -10,12 +10,14 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.disruption.pod_budgets import READY
 from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kept_queue import with_kept_queue
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
-from dra_scheduling.model.pods import Pod, PodStatus, claim_keys
+from dra_scheduling.model.pods import Pod, PodCondition, PodStatus, claim_keys
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.identity import T, owned_by, uid_of, with_uid
@@ -76,13 +78,14 @@ class SimulatedApi:
             if (claim := self.get(ResourceClaim, one.key)) is not None:
                 self._reserve(claim, plan, one.allocation)
         status = replace(pod.status, phase="Running", start_time=time_of(self.time), nominated_node_name="")
+        status = replace(status, conditions=(PodCondition(READY, "True"),))
         special = None
         if plan.extended is not None:
             special = with_uid(special_claim(plan, special_names(pod.metadata.name, pod.metadata.uid, "")[0]))
             self._reserve(special, plan, plan.extended.allocation)
             status = replace(status, extended_resource_claim_status=plan.pod_status(special))
         status = replace(status, node_allocatable_resource_claim_statuses=plan.taken_of_node(special))
-        self.put(Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status))
+        self.put(with_kept_queue(Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status), assignment.queue))
         self.set_phase(request, SUCCEEDED)
 
     def release(self, asked: ClaimRelease) -> None:

@@ -29,6 +29,7 @@ from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
@@ -249,6 +250,7 @@ class SimulatedCluster:
         for release in (each for one in decisions.releases for each in one.claims):
             self.api.release(release)
         self._write_requests(decisions)
+        self.evictions.record(decisions)
         self.evictions.stale |= {pod.key: pod for gang in decisions.stale for pod in gang.pods}
         for order in decisions.node_claims:
             self._made[order.claim.name] = None
@@ -257,7 +259,16 @@ class SimulatedCluster:
                 self.api.put(order.claim)
         for claim in decisions.withdrawn:
             self.api.remove(claim)
+        self._store_holds()
         return is_new
+
+    def _store_holds(self) -> None:
+        for node, wanted in self.cluster.stored_holds.take_outdated().items():
+            stored = self.api.get(HoldSet, ObjectKey("", node))
+            if wanted is not None and wanted != stored:
+                self.api.put(wanted)
+            elif wanted is None and stored is not None:
+                self.api.remove(stored)
 
     def _write_requests(self, decisions: Decisions) -> None:
         for one in decisions.withdrawn_promises:

@@ -8,15 +8,21 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.disruption.pod_budgets import PodBudgets, takes_disruption
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.bindrequests import FAILED, PENDING, BindRequest
+from dra_scheduling.model.eviction_records import EvictionRecord
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
-from dra_scheduling.topology.pod_selectors import is_covered
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, PodCondition
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.victims.promises import end_of
+from dra_simulator.budget_status import with_healthy
 from dra_simulator.launch.simulated_api import SimulatedApi
 
 STALE, DEVICE_TAINT = "Stale", "DeviceTaint"
+BY_EVICTION = PodCondition(DISRUPTION_TARGET, "True", "EvictionByEvictionAPI")
 MOST_REPLACEMENTS = 10
 """A pod that keeps being evicted is replaced so many times, so that every simulation ends."""
 
@@ -40,7 +46,9 @@ class SimulatedEvictions:
         """The pods of stale gangs that are to be evicted."""
         self._replacements = Counter[ObjectKey]()
         self._to_replace: set[str] = set()
-        self._disrupted: set[ObjectKey] = set()
+        self._evicted: set[str] = set()
+        self._lost = Counter[str]()
+        """By the UID of a controller, the evictions that its status does not show yet."""
         self._since: dict[str, float] = {}
         """By pod UID, when a taint was first seen on one of its devices."""
 
@@ -70,11 +78,18 @@ class SimulatedEvictions:
                 self._evict(one)
         self.stale.clear()
 
+    def record(self, decisions: Decisions) -> None:
+        """Store the EvictionRecords of some decisions."""
+        for record in decisions.eviction_records:
+            self._api.put(record)
+        for key in decisions.expired_records:
+            if (expired := self._api.get(EvictionRecord, key)) is not None:
+                self._api.remove(expired)
+
     def started(self, pod: Pod) -> None:
-        """Give the disruption back to the budgets once a victim's replacement runs."""
-        if pod.key in self._disrupted:
-            self._disrupted.remove(pod.key)
-            self._change_budgets(pod, 1)
+        """Count a pod that has been bound as healthy in its budgets."""
+        for budget in self._budgets_of(pod):
+            self._api.put(with_healthy(budget, 1))
 
     def _promises(self) -> list[list[BindRequest]]:
         """Return the requests with a promise that the binder has not acted on, those of a gang together."""
@@ -127,34 +142,41 @@ class SimulatedEvictions:
                     self.end(pod)
 
     def end(self, pod: Pod) -> None:
-        """Remove a terminating pod. If it was evicted here, its owner replaces it."""
-        if pod.metadata.uid in self._to_replace:
+        """Remove a terminating pod. If it was evicted here, its owner may replace it."""
+        if pod.metadata.uid in self._to_replace and self._has_working_owner(pod):
             self._api.recreate(pod)
         else:
             self._api.delete(pod)
 
+    def _has_working_owner(self, pod: Pod) -> bool:
+        """Whether the pod's owner has survived what was evicted with it: a Job counts failures, a driver may go too."""
+        api, owner = self._api, pod.metadata.controller or OwnerReference()
+        key = ObjectKey(pod.metadata.namespace, owner.name)
+        if owner.kind == "Job" and (job := api.get(BatchJob, key)) and (failed := self._lost.pop(owner.uid, 0)):
+            api.put(replace(job, status=replace(job.status, failed=job.status.failed + failed)))
+        return api.cluster.jobs.is_replaced(pod) and owner.uid not in self._evicted
+
     def _evict(self, eviction: PodEviction) -> None:
         pod = eviction.pod
         self.done.append(eviction)
-        self._disrupted.add(pod.key)
         self._replacements[pod.key] += 1
-        if pod.metadata.controller is not None and self._replacements[pod.key] <= MOST_REPLACEMENTS:
+        self._evicted.add(pod.metadata.uid)
+        if (owner := pod.metadata.controller) is not None:
+            self._lost[owner.uid] += 1
+        if self._api.cluster.jobs.is_replaced(pod) and self._replacements[pod.key] <= MOST_REPLACEMENTS:
             self._to_replace.add(pod.metadata.uid)
-        self._change_budgets(pod, -1)
+        for budget in self._budgets_of(pod):
+            if takes_disruption(pod, budget):
+                self._api.put(with_healthy(budget, -1))
         end = time_of(end_of(pod, self._api.time))
-        self._api.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end)))
+        status = replace(pod.status, conditions=(*pod.status.conditions, BY_EVICTION))
+        self._api.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end), status=status))
 
     def _budgets_of(self, pod: Pod) -> list[PodDisruptionBudget]:
-        return [one for one in self._api.cluster.budgets.values() if is_covered(pod, one)]
+        return PodBudgets(self._api.cluster.budgets).of(pod)
 
     def _budgets_allow(self, pods: Sequence[Pod]) -> bool:
-        needed = Counter(one.key for pod in pods for one in self._budgets_of(pod))
-        return all(count <= self._api.cluster.budgets[key].status.disruptions_allowed for key, count in needed.items())
-
-    def _change_budgets(self, pod: Pod, change: int) -> None:
-        for one in self._budgets_of(pod):
-            status = replace(one.status, disruptions_allowed=one.status.disruptions_allowed + change)
-            self._api.put(replace(one, status=status))
+        return not PodBudgets(self._api.cluster.budgets).refusals(pods)
 
 
 def _is_running(pod: Pod) -> bool:

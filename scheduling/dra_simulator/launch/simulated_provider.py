@@ -85,7 +85,7 @@ class Provider:
         self._cluster = cluster
         self._catalogue = catalogue
         self._now = now
-        self._slices = NodeSlices()
+        self._slices = NodeSlices(cluster.features)
         for resource_slice in slices:
             self._slices.apply(resource_slice)
 
@@ -110,7 +110,8 @@ class Provider:
         return None if state is None else state.node
 
     def _launched(self, claim: NodeClaim, node: Node | None) -> tuple[NodeClaim, Expanded | None] | None:
-        labels = claim.metadata.labels if node is None else {**claim.metadata.labels, **node.metadata.labels}
+        # As in a plan, the type that was launched counts, whatever the cloud calls the machine.
+        labels = claim.metadata.labels if node is None else {**node.metadata.labels, **claim.metadata.labels}
         named = labels.get(INSTANCE_TYPE_LABEL)
         node_class = claim.spec.node_class_ref.name
         if named is not None:

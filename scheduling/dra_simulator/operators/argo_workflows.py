@@ -2,15 +2,14 @@
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from itertools import islice
 from typing import Any
 
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.workload_specs import Replicas
 from dra_scheduling.wire import read_as
 from dra_simulator.documents import BrokenTextError, documents
-from dra_simulator.operators.child_manifests import Raw, Runtimes, UnknownPodsError, child_of
-from dra_simulator.workloads import MOST_PODS
+from dra_simulator.input_limits import MOST_DIGITS
+from dra_simulator.operators.child_manifests import Copies, Raw, Runtimes, UnknownPodsError
 
 
 class _Step(Value, frozen=True):
@@ -59,16 +58,15 @@ class _Workflow(Value, frozen=True):
     spec: _WorkflowSpec
 
 
-def of_workflow(raw: Raw, _: Runtimes) -> Iterator[Raw]:
+def of_workflow(raw: Raw, _: Runtimes) -> Iterator[Copies]:
     """Yield the pods of the first steps. Raises `InvalidObjectError` or `UnknownPodsError`."""
     spec = read_as(_Workflow, raw).spec
     if spec.suspend:
         return
     templates = {one.name: one for one in spec.templates}
     for name, count in _at_once(_first_pods(spec.entrypoint, templates, {}), spec).items():
-        layers = list(_layers(spec, templates[name]))
-        for number in range(count):
-            yield child_of(raw, "v1", "Pod", f"{raw['metadata']['name']}-{name.lower()}-{number}", *layers)
+        prefix = f"{raw['metadata']['name']}-{name.lower()}"
+        yield Copies(raw, prefix, range(count), list(_layers(spec, templates[name])))
 
 
 def _first_pods(name: str, templates: Mapping[str, _Template], known: dict[str, Counter[str]]) -> Counter[str]:
@@ -91,13 +89,18 @@ def _first_pods(name: str, templates: Mapping[str, _Template], known: dict[str, 
 
 def _copies(step: _Step) -> int:
     count = str(step.with_sequence.get("count") if step.with_sequence else len(step.with_items) or 1)
-    if step.when or step.with_param or not count.isdecimal() or len(count) > len(str(MOST_PODS)):
+    if step.when or step.with_param or not count.isdecimal() or len(count) > MOST_DIGITS:
         raise UnknownPodsError("whose first steps depend on parameters")
     return int(count)
 
 
 def _at_once(pods: Counter[str], limit: _Shared) -> Counter[str]:
-    return Counter(islice(pods.elements(), min(limit.parallelism or MOST_PODS, MOST_PODS)))
+    found: Counter[str] = Counter()
+    left = limit.parallelism or pods.total()
+    for name, count in pods.items():
+        found[name] = min(count, left)
+        left -= found[name]
+    return +found
 
 
 def _layers(workflow: _WorkflowSpec, template: _Template) -> Iterator[Raw]:

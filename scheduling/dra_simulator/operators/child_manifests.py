@@ -1,8 +1,8 @@
 """What the operators have in common: they merge parts into the manifests of objects that their workload owns."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
-from typing import Any
+from typing import Any, NamedTuple
 
 from dra_simulator.identity import uid_of
 
@@ -13,6 +13,20 @@ Runtimes = Mapping[tuple[str, str, str], Raw]
 
 class UnknownPodsError(Exception):
     """The input does not tell which pods a workload has. The text follows the name of its kind."""
+
+
+class Copies(NamedTuple):
+    """Pods of an owner that differ in the number behind their name alone. They are counted before they are made."""
+
+    owner: Raw
+    prefix: str
+    numbers: range
+    layers: Sequence[Raw]
+
+    def pods(self) -> Iterator[Raw]:
+        """Yield their manifests."""
+        for number in self.numbers:
+            yield child_of(self.owner, "v1", "Pod", f"{self.prefix}-{number}", *self.layers)
 
 
 def overlaid(*layers: Raw) -> Raw:

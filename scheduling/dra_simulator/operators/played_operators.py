@@ -10,15 +10,17 @@ from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.wire import InvalidObjectError, read_as
 from dra_simulator.load import Manifest
 from dra_simulator.operators.argo_workflows import of_workflow
-from dra_simulator.operators.child_manifests import Raw, Runtimes, UnknownPodsError, child_of, overlaid
+from dra_simulator.operators.child_manifests import Copies, Raw, Runtimes, UnknownPodsError, child_of, overlaid
 from dra_simulator.operators.serving import of_inference_service, of_knative_service
+from dra_simulator.operators.spark_applications import of_spark_application
 from dra_simulator.operators.train_jobs import of_train_job
 
-OPERATORS: Mapping[tuple[str, str], Callable[[Raw, Runtimes], Iterator[Raw]]] = {
+OPERATORS: Mapping[tuple[str, str], Callable[[Raw, Runtimes], Iterator[Raw | Copies]]] = {
     ("trainer.kubeflow.org", "TrainJob"): of_train_job,
     ("argoproj.io", "Workflow"): of_workflow,
     ("serving.knative.dev", "Service"): of_knative_service,
     ("serving.kserve.io", "InferenceService"): of_inference_service,
+    ("sparkoperator.k8s.io", "SparkApplication"): of_spark_application,
 }
 RUNTIMES = frozenset({("trainer.kubeflow.org", "TrainingRuntime"), ("serving.kserve.io", "ServingRuntime")})
 OF_CLUSTER = "Cluster"
@@ -31,12 +33,18 @@ class PlayedOperators:
         self.workloads: list[Manifest] = []
         self._runtimes: dict[tuple[str, str, str], Raw] = {}
 
+    @staticmethod
+    def plays(raw: Raw) -> bool:
+        """Whether the object is such a workload or a runtime."""
+        group, kind = _kind_of(raw)
+        return (group, kind) in OPERATORS or (group, kind.removeprefix(OF_CLUSTER)) in RUNTIMES
+
     def take(self, manifest: Manifest) -> bool:
-        """Return whether the object is such a workload or a runtime. Raises `InvalidObjectError`."""
-        group, kind = _kind_of(manifest.raw)
-        is_runtime = (group, kind.removeprefix(OF_CLUSTER)) in RUNTIMES
-        if not is_runtime and (group, kind) not in OPERATORS:
+        """Keep the object if it `plays`, and return whether it does. Raises `InvalidObjectError`."""
+        if not self.plays(manifest.raw):
             return False
+        group, kind = _kind_of(manifest.raw)
+        is_runtime = (group, kind) not in OPERATORS
         meta = read_as(CustomWorkload, {**manifest.raw, "spec": {}}).metadata
         if not meta.name:
             raise InvalidObjectError(f"{kind} without a name", "$.metadata.name", "expected a name")
@@ -46,12 +54,12 @@ class PlayedOperators:
             self.workloads.append(manifest)
         return True
 
-    def children(self, workload: Manifest) -> list[Manifest]:
+    def children(self, workload: Manifest) -> list[Raw | Copies]:
         """Return what its operator would create. Raises `InvalidObjectError` or `UnknownPodsError`."""
         raw: Raw = workload.raw
         if raw["metadata"].get("uid"):
             raise UnknownPodsError("that a cluster runs already")
-        return [Manifest(file=workload.file, raw=one) for one in OPERATORS[_kind_of(raw)](raw, self._runtimes)]
+        return list(OPERATORS[_kind_of(raw)](raw, self._runtimes))
 
 
 class _JobScheduling(Value, frozen=True):

@@ -137,3 +137,14 @@ async def test_a_token_that_changed_is_used_from_then_on(monkeypatch: pytest.Mon
         await api.close()
 
     assert seen == ["Bearer first", *["Bearer second"] * 3]
+
+
+async def test_the_answer_to_a_dry_run_does_not_reach_the_cache(api: HttpApi, server: Server) -> None:
+    learned: list[object] = []
+    api.learn = learned.append
+    server.answers = [web.json_response({"kind": kind}) for kind in ("Rehearsed", "Stored")]
+
+    for query in ("?dryRun=All", ""):
+        await api.request("PATCH", f"/api/v1/namespaces/n/pods/p/status{query}", {})
+
+    assert learned == [{"kind": "Stored"}]

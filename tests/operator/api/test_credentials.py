@@ -1,9 +1,5 @@
-import os
-import subprocess
-import sys
 from pathlib import Path
 
-import kopf
 import pytest
 import yaml
 
@@ -33,47 +29,6 @@ def test_the_kubeconfig_says_where_and_who(tmp_path: Path, monkeypatch: pytest.M
 
     assert found.server == "https://example.test:6443"
     assert found.as_http_headers() == {"Authorization": "Bearer secret"}
-
-
-@pytest.fixture
-def in_a_pod(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Kopf finds a service account, which it looks for at a fixed path."""
-    account = kopf.ConnectionInfo(server="https://kubernetes.default.svc")
-    monkeypatch.setattr(kopf, "login_with_service_account", lambda **_: account)
-    monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
-    monkeypatch.delenv("KUBECONFIG", raising=False)
-
-
-@pytest.mark.usefixtures("in_a_pod")
-@pytest.mark.parametrize(
-    ("host", "server"), [("10.96.0.1", "10.96.0.1:443"), ("fd00::1", "[fd00::1]:443"), ("", "kubernetes.default.svc")]
-)
-def test_a_pod_uses_the_address_that_kubelet_gave_it(monkeypatch: pytest.MonkeyPatch, host: str, server: str) -> None:
-    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", host)
-
-    assert read_credentials().server == f"https://{server}"
-
-
-@pytest.mark.usefixtures("in_a_pod")
-def test_a_named_kubeconfig_comes_before_the_service_account(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("KUBECONFIG", str(kubeconfig(tmp_path, {"token": "secret"})))
-
-    assert read_credentials().server == "https://example.test:6443"
-
-
-def test_a_plugin_of_the_kubeconfig_is_asked_for_its_token(tmp_path: Path) -> None:
-    answer = '{"apiVersion": "client.authentication.k8s.io/v1", "kind": "ExecCredential", "status": {"token": "made"}}'
-    plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": "echo", "args": [answer]}
-    path = kubeconfig(tmp_path, {"exec": {**plugin, "interactiveMode": "Never"}})
-    code = "from dra_operator.api.credentials import read_credentials; print(read_credentials().as_http_headers())"
-
-    # The official client looks for the file when it is imported.
-    command = [sys.executable, "-c", code]
-    shown = subprocess.run(
-        command, env={**os.environ, "KUBECONFIG": str(path)}, capture_output=True, text=True, check=True, timeout=60
-    )
-
-    assert shown.stdout == "{'Authorization': 'Bearer made'}\n"
 
 
 @pytest.mark.parametrize("content", ["", "current-context: missing", "contexts: 7"])

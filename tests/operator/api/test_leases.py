@@ -2,12 +2,12 @@ import asyncio
 
 import pytest
 
-from dra_kube.errors import ApiError, ConflictError, UnclearError
+from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
 from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operator.api.leases import Election, Leadership
-from dra_operator.settings import Role, Settings
+from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
 
 LEASE_SECONDS = 15
 RENEW_SECONDS = 10
@@ -232,3 +232,51 @@ async def test_a_leader_whose_lease_lapsed_counts_as_its_own_unclean_predecessor
     await world.one.turn()
 
     assert not world.one.leadership.was_handed_over
+
+
+NAMESPACES = "/api/v1/namespaces"
+
+
+def without_namespace(world: World, namespace: str, *faults: Fault) -> Election:
+    gone = MissingError("create", 404, message=f'namespaces "{namespace}" not found')
+    world.api.faults += [Fault(verb="create", path="leases$", error=gone), *faults]
+    settings = Settings.from_environment({"DRA_NAMESPACE": namespace})
+    return Election(world.api, world.one.leadership, settings, world.clock)
+
+
+async def take_part(election: Election) -> None:
+    async with running(election.run()):
+        await settle()
+
+
+async def test_the_namespace_of_an_installation_is_created_at_the_start_only(world: World) -> None:
+    election = without_namespace(world, DEFAULT_NAMESPACE)
+
+    await take_part(election)
+    assert (world.one.is_leading, election.problem) == (True, "")
+    assert f"{NAMESPACES}/{DEFAULT_NAMESPACE}" in world.api.objects
+
+    world.api.objects.clear()
+    without_namespace(world, DEFAULT_NAMESPACE)
+    await take_part(election)
+    assert world.api.objects == {}
+    assert "create the namespace" in election.problem
+
+
+@pytest.mark.parametrize(
+    ("namespace", "faults"),
+    [("mistyped", []), (DEFAULT_NAMESPACE, [Fault(verb="create", path="namespaces$", error=ApiError("create", 403))])],
+    ids=["another name", "no right"],
+)
+async def test_a_missing_namespace_is_a_problem_until_it_is_there(
+    world: World, namespace: str, faults: list[Fault]
+) -> None:
+    election = without_namespace(world, namespace, *faults)
+
+    await take_part(election)
+    assert (world.one.is_leading, world.api.objects) == (False, {})
+    assert election.problem.startswith(f"no Lease can be created in namespace {namespace} (")
+    assert "DRA_NAMESPACE" in election.problem
+
+    await take_part(election)
+    assert (world.one.is_leading, election.problem) == (True, "")

@@ -52,6 +52,7 @@ def test_whoever_leaves_nodeclaims_to_others_needs_fewer_rights(mode: str, wante
 
     writes = ("delete nodeclaims.karpenter.sh", "patch nodes", "create pods/eviction", "patch instancetypes")
     assert {write for write in writes if any(one.startswith(write) for one in asked)} == wanted
+    assert any(one.startswith("patch nodeclaims") and "status" in one for one in asked) == (mode in {"own", "gate"})
 
 
 def test_no_right_is_asked_for_on_what_a_cluster_does_not_serve() -> None:

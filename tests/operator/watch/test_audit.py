@@ -6,7 +6,8 @@ from aiohttp import web
 
 from dra_builders.values import pod
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
+from dra_kube.errors import ApiError
+from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to, ignore_lists, serving
 from dra_operating.objects import at, raw
@@ -15,6 +16,7 @@ from dra_operator.api.events import Recorder
 from dra_operator.api_resources import PODS
 from dra_operator.watch.audit import Audit
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.freshness import PAGE
 from dra_operator.watch.intake import BadInput, Intake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.ids import ObjectKey
@@ -158,3 +160,65 @@ async def test_an_object_that_cannot_be_used_is_not_missed(world: World) -> None
     world.intake.observe(Pod, "ADDED", world.server["a"])
 
     assert await world.look() == 0
+
+
+class Quiet:
+    """A watch without news, and an audit that runs every second."""
+
+    def __init__(self) -> None:
+        self.clock, self.api, cache = ManualClock(), ApiInMemory(), Cache()
+        for limit in (1, PAGE):
+            self.api.put(f"{PODS.path}?limit={limit}", {"metadata": {}, "items": []})
+        self.watches = Watches(self.clock, ignore_lists, [PODS])
+        self.watches[Pod].page([], 0, first=True, last=True)
+        intake = Intake(cache, self.watches, BadInput(Recorder(self.api, "tester", self.clock)), [])
+        self.audit = Audit(self.api, cache, self.watches, intake, clock=self.clock)
+
+    def fail(self, times: int, path: str = "limit") -> None:
+        self.api.faults += [Fault(verb="get", path=path, error=ApiError("list", 500)) for _ in range(times)]
+
+    async def blind_seconds(self, seconds: int) -> list[int]:
+        found = []
+        for second in range(1, seconds + 1):
+            self.clock.advance(1.0)
+            await self.audit.check()
+            found += [second] if self.watches.blind() else []
+        return found
+
+
+@pytest.mark.parametrize("quiet_for", [0, 100, 2_000])
+async def test_a_quiet_kind_whose_lists_fail_is_reported_soon_and_until_they_work(quiet_for: int) -> None:
+    quiet = Quiet()
+    assert await quiet.blind_seconds(quiet_for) == []
+    quiet.fail(100)
+
+    blind = await quiet.blind_seconds(400)
+
+    assert blind == list(range(blind[0], 401))
+    assert blind[0] <= 65
+    quiet.api.faults.clear()
+    assert max(await quiet.blind_seconds(200), default=0) <= 60
+
+
+async def test_a_short_list_does_not_make_up_for_a_whole_one_that_fails() -> None:
+    quiet = Quiet()
+    quiet.fail(100, f"limit={PAGE}")
+
+    assert await quiet.blind_seconds(400) == list(range(65, 401))
+
+
+async def test_one_list_that_fails_is_no_problem() -> None:
+    quiet = Quiet()
+    quiet.fail(1)
+
+    assert (await quiet.blind_seconds(400), quiet.api.faults) == ([], [])
+
+
+async def test_news_show_that_a_watch_works_whatever_lists_do() -> None:
+    quiet = Quiet()
+    quiet.fail(100)
+    assert await quiet.blind_seconds(70)
+
+    quiet.watches[Pod].bookmark(7)
+
+    assert await quiet.blind_seconds(50) == []

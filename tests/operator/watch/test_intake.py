@@ -1,7 +1,9 @@
 from collections.abc import Mapping
+from itertools import permutations
 from typing import Any
 
 import pytest
+from structlog.testing import capture_logs
 
 from dra_builders.values import node, pod, resource_slice
 from dra_kube.api import Json
@@ -18,6 +20,7 @@ from dra_operator.watch.watches import Watches
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject
@@ -116,6 +119,16 @@ def test_the_copy_that_kubectl_keeps_is_not_kept_again(world: World) -> None:
     current = world.cache.get(Pod, KEY)
     assert current is not None
     assert current.metadata.annotations == {"other": "y"}
+
+
+def test_an_annotation_of_a_newer_format_is_logged_and_its_object_kept(world: World) -> None:
+    notes = {"dra-scheduler.dev/workload": '{"formatVersion": 2}'}
+    metadata = {"name": "p", "namespace": "default", "uid": "u", "resourceVersion": "1", "annotations": notes}
+    with capture_logs() as logs:
+        world.intake.correct(PodGroup, KEY, {"metadata": metadata, "spec": {"minMember": 1}})
+
+    assert [one["problem"] for one in logs] == ["expected format version 1, got 2: it takes a newer dra-scheduler"]
+    assert world.told == [("changed", "p")]
 
 
 def broken_slice(version: int = 1) -> dict[str, Any]:
@@ -260,3 +273,67 @@ async def test_a_rule_that_cannot_be_used_is_told_so_and_taints_nothing(world: W
     assert (event["involvedObject"]["kind"], event["involvedObject"]["name"]) == ("DeviceTaintRule", "maintenance")
     assert event["message"].startswith("$.spec")
     assert world.told == []
+
+
+# Event, name and UID, in the order of the wire: `p` is deleted and made again, and `q` arrives in between.
+HISTORY = (
+    ("ADDED", "p", "first"),
+    ("DELETED", "p", "first"),
+    ("ADDED", "q", "other"),
+    ("ADDED", "p", "second"),
+)
+
+
+def read_off_the_wire(world: World) -> list[Json]:
+    for version in range(1, len(HISTORY) + 1):
+        world.watches[Pod].changed(version)
+    return [
+        {"type": event, "object": raw(pod(name), version, uid=uid)}
+        for version, (event, name, uid) in enumerate(HISTORY, start=1)
+    ]
+
+
+@pytest.mark.parametrize("order", list(permutations(range(len(HISTORY)))), ids=str)
+def test_events_are_taken_in_as_sent_in_whichever_order_kopf_delivers(world: World, order: tuple[int, ...]) -> None:
+    events = read_off_the_wire(world)
+
+    for index in order:
+        assert not world.watches[Pod].is_level
+        world.intake.handle(Pod, events[index])
+
+    assert world.told == [("changed", "p"), ("removed", "p"), ("changed", "q"), ("changed", "p")]
+    assert (world.watches[Pod].is_level, world.watches[Pod].progress) == (True, 4)
+
+
+def test_events_that_a_list_has_overtaken_are_dropped_whether_held_or_late(world: World) -> None:
+    events = read_off_the_wire(world)
+    world.intake.handle(Pod, events[2])
+
+    world.watches[Pod].page([("third", 8)], 9, first=True, last=True)
+    world.intake.take_entries(Pod, [raw(pod("p"), 8, uid="third")])
+    for index in (0, 1, 3):
+        world.intake.handle(Pod, events[index])
+
+    assert world.told == [("changed", "p")]
+    assert [one.metadata.uid for one in world.cache.of_kind(Pod)] == ["third"]
+    assert (world.watches[Pod].is_synced, world.watches[Pod].progress) == (True, 9)
+
+
+def test_an_event_that_cannot_be_taken_in_holds_up_no_other(world: World) -> None:
+    events = read_off_the_wire(world)
+    del events[0]["object"]["metadata"]["uid"]
+
+    for event in reversed(events):
+        world.intake.handle(Pod, event)
+
+    assert world.told == [("changed", "q"), ("changed", "p")]
+
+
+def test_the_answer_to_an_own_write_does_not_wait_for_its_event_in_kopf(world: World) -> None:
+    world.watches[Pod].changed(7)
+
+    world.intake.learn(raw(pod("p"), 7))
+    assert world.told == [("changed", "p")]
+
+    world.intake.handle(Pod, {"type": "ADDED", "object": raw(pod("p"), 7)})
+    assert (world.told, world.watches[Pod].is_level) == ([("changed", "p")], True)

@@ -1,6 +1,6 @@
 import asyncio
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from typing import Any
 
 import aiohttp
@@ -11,7 +11,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, no_tls, serving
 from dra_operator.api_resources import PODS
 from dra_operator.watch import session as session_module
-from dra_operator.watch.session import open_session, version_of
+from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.pods import Pod
 
@@ -267,50 +267,40 @@ async def test_asking_is_noted_even_where_nobody_answers(world: World) -> None:
     assert "pods" in world.watches.silent(60)
 
 
-def take_shortcut(world: World, *, failing: int = 0) -> list[int]:
-    """Gives the watch of pods a shortcut; returns the versions that take it."""
-    taken: list[int] = []
-
-    def shortcut(event: Mapping[str, Any]) -> None:
-        version = version_of(event["object"])
-        assert version != failing
-        world.watches[Pod].admit(event["type"], "a", version)
-        taken.append(version)
-
-    world.watches[Pod].shortcut = shortcut
-    return taken
-
-
-async def test_kopf_gets_one_bookmark_for_the_changes_that_take_the_shortcut(world: World) -> None:
-    taken = take_shortcut(world)
-    world.chunks = [line("ADDED", 5) + line("DELETED", 6)]
-
-    assert json.loads(await world.watch()) == {"type": "BOOKMARK", "object": {"metadata": {"resourceVersion": "6"}}}
-    assert taken == [5, 6]
-
-
-async def test_no_change_overtakes_the_entries_of_a_list(world: World) -> None:
-    taken = take_shortcut(world)
-    world.watches[Pod].page([("a", 1)], 2, first=True, last=True)
-    world.chunks = [line("DELETED", 6)]
-
-    assert (await world.watch(), taken) == (line("DELETED", 6), [])
-
-
-async def test_a_change_that_fails_on_the_shortcut_is_left_to_kopf(world: World) -> None:
-    taken = take_shortcut(world, failing=6)
+async def test_a_list_is_taken_in_page_by_page_and_events_are_left_to_kopf(world: World) -> None:
+    pages: list[list[str]] = []
+    world.watches[Pod].take_entries = lambda entries: pages.append([one["metadata"]["uid"] for one in entries])
+    world.pages = {
+        "": {"metadata": {"resourceVersion": "4", "continue": "more"}, "items": [entry("a", 1), entry("b", 2)]},
+        "more": {"metadata": {"resourceVersion": "4"}, "items": [entry("c", 3)]},
+    }
     world.chunks = [line("ADDED", 5) + line("MODIFIED", 6) + line("DELETED", 7)]
 
-    assert [json.loads(one)["type"] for one in (await world.watch()).splitlines()] == [
-        "BOOKMARK",
-        "MODIFIED",
-        "DELETED",
-    ]
-    assert taken == [5]
+    assert await world.list() == []
+    assert await world.watch() == world.chunks[0]
+    assert pages == [["a", "b"], ["c"]]
 
 
-async def test_a_list_that_takes_the_shortcut_is_synced_without_kopf(world: World) -> None:
-    taken = take_shortcut(world)
-    world.pages = {"": {"metadata": {"resourceVersion": "9"}, "items": [entry("a", 1)]}}
+async def test_a_label_is_not_taken_for_the_version_of_an_event(world: World) -> None:
+    event = {"type": "ADDED", "object": {"metadata": {"labels": {"resourceVersion": "999"}, "resourceVersion": "6"}}}
+    world.chunks = [json.dumps(event, separators=(",", ":")).encode() + b"\n"]
 
-    assert (await world.list(), taken, world.watches[Pod].is_synced) == ([], [1], True)
+    await world.watch()
+
+    assert [world.watches[Pod].is_under_way(version) for version in (6, 999)] == [True, False]
+
+
+async def test_nothing_waits_for_an_event_of_a_type_that_kopf_ignores(world: World) -> None:
+    world.chunks = [line("RENAMED", 6)]
+
+    await world.watch()
+
+    assert world.watches[Pod].is_level
+
+
+async def test_fields_of_managers_are_cut_out_of_events(world: World) -> None:
+    event: Any = {"type": "ADDED", "object": {**entry("a", 6), "spec": {"managedFields": [{"manager": "kubelet"}]}}}
+    world.chunks = [json.dumps(event, separators=(",", ":")).encode() + b"\n"]
+
+    event["object"]["metadata"]["managedFields"] = []
+    assert json.loads(await world.watch()) == event

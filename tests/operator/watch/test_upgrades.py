@@ -139,3 +139,26 @@ async def test_a_server_that_does_not_answer_says_nothing_about_kinds() -> None:
             await place.look(1)
 
     assert (place.reasons, place.upgrades.problems) == ([], ())
+
+
+@pytest.mark.parametrize(
+    ("said", "old"),
+    [
+        ({"major": "1", "minor": "35+"}, "1.35"),
+        ({"major": "1", "minor": "37", "emulationMajor": "1", "emulationMinor": "34"}, "1.34"),
+        ({"major": "1", "minor": "36+"}, ""),
+        ({"major": "2", "minor": "0"}, ""),
+        ({"major": "", "minor": ""}, ""),
+    ],
+)
+async def test_a_server_that_is_too_old_is_named_until_it_is_upgraded(said: dict[str, str], old: str) -> None:
+    place = Place()
+    place.api.objects["/version"] = said
+    await place.look(1)
+    line = f"the API server acts as Kubernetes {old}: Kubernetes 1.36 or newer is needed"
+    assert place.upgrades.outdated == ((line,) if old else ())
+
+    place.api.objects["/version"] = {"major": "1", "minor": "37"}
+    await place.look(1)
+
+    assert (place.upgrades.outdated, place.reasons) == ((), [])

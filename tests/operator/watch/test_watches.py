@@ -1,7 +1,7 @@
 from dra_kube.resources import Resource
 from dra_operating.clock import ManualClock
 from dra_operator.api_resources import CLAIMS, TAINT_RULES, WATCHED
-from dra_operator.watch.watches import Watch, Watches
+from dra_operator.watch.watches import BATCH, Watch, Watches
 from dra_scheduling.model.claims import ResourceClaim
 
 
@@ -272,3 +272,40 @@ def test_a_kind_that_is_added_has_to_be_listed_too() -> None:
     listed(watches[TAINT_RULES.kind], 1)
 
     assert watches.are_synced
+
+
+def test_a_watch_is_stalled_while_its_next_event_does_not_reach_the_handler() -> None:
+    clock = ManualClock()
+    watches = Watches(clock, Listener(), [CLAIMS])
+    value = watches[ResourceClaim]
+    listed(value, 10)
+    clock.advance(100)
+    for version in (11, 12, 13):
+        value.changed(version)
+    clock.advance(59)
+    assert [*value.in_order(11, {}), *value.in_order(13, {})] == []
+    assert watches.stalled(60) == ()
+
+    clock.advance(1)
+    assert watches.stalled(60) == (CLAIMS,)
+
+    value.expire()
+    assert watches.stalled(60) == ()
+    listed(value, 20)
+    assert value.is_level
+
+
+def test_a_backlog_is_taken_in_in_batches_and_its_rest_at_once() -> None:
+    clock = ManualClock()
+    value = Watch(CLAIMS, clock, Listener())
+    versions = range(1, 2 * BATCH + 4)
+    for version in versions:
+        value.changed(version)
+
+    sizes = []
+    for version in versions:
+        sizes.append(len(list(value.in_order(version, {}))))
+        clock.advance(1)
+        assert not value.is_stalled(BATCH + 1)
+
+    assert [size for size in sizes if size] == [BATCH, BATCH, 3]

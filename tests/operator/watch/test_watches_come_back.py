@@ -6,7 +6,7 @@ import pytest
 from dra_builders.manifests import from_template
 from dra_cluster.faults import Hold, Match, accept_and_mute, answer
 from dra_cluster.mirror import PODS
-from dra_cluster.operators import Operators, RunningOperator
+from dra_cluster.operators import READY_SECONDS, Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.server import ControlPlane
@@ -26,6 +26,19 @@ def operator(replicas: Operators, place: World) -> RunningOperator:
     place.gpu_template(place.gpu_class())
     place.pod("first", from_template("gpu", "gpus"))
     place.bound("first")
+    return operator
+
+
+def run_impatient(replicas: Operators, name: str, roles: str, seconds: int) -> RunningOperator:
+    """Starts an operator that bears so little silence that it may never be ready, and waits for all else."""
+    operator = replicas.add(name, roles=roles, account="dra-scheduler", watch_silence_seconds=str(seconds))
+    operator.start()
+
+    def has_started() -> bool:
+        status, text = operator.ask("/readyz")
+        return status == 200 or (status == 500 and all("nothing heard" in line for line in text.splitlines()))
+
+    wait_until(has_started, f"{name} to start", seconds=READY_SECONDS)
     return operator
 
 
@@ -92,8 +105,7 @@ def test_watches_that_are_refused_as_too_old(operator: RunningOperator, network:
 
 
 def test_watches_that_are_accepted_and_mute_on_every_kind(replicas: Operators, network: Proxy, place: World) -> None:
-    operator = replicas.add("deaf", roles="scheduler,binder", account="dra-scheduler", watch_silence_seconds="5")
-    operator.run()
+    operator = run_impatient(replicas, "deaf", "scheduler,binder", 5)
     place.gpu_node("n1", 2)
     pods = network.disturb(Match(method="GET", path=r"/pods\?.*watch=true"), accept_and_mute(), times=0)
     network.disturb(Match(method="GET", path="watch=true"), accept_and_mute(), times=0)
@@ -124,8 +136,7 @@ def test_lists_that_fail_after_watches_were_refused(operator: RunningOperator, n
 
 
 def test_lists_that_fail_while_watches_are_mute(replicas: Operators, network: Proxy, place: World) -> None:
-    operator = replicas.add("blind", roles="scheduler,binder", account="dra-scheduler", watch_silence_seconds="5")
-    operator.run()
+    operator = run_impatient(replicas, "blind", "scheduler,binder", 5)
     mute = network.disturb(Match(method="GET", path="watch=true"), accept_and_mute(), times=0)
     network.end_watches()
     mute.wait()
@@ -133,11 +144,12 @@ def test_lists_that_fail_while_watches_are_mute(replicas: Operators, network: Pr
     lists = network.disturb(LISTS, answer(500), times=0)
     place.gpu_node("n1", 1)
     lists.wait()
-    time.sleep(5)
+    blind = [f"{kind}: its watch is quiet and its list fails: " for kind in ("resourceslices", "nodes", "pods")]
+    wait_until(lambda: all(line in operator.ask("/readyz")[1] for line in blind), "the operator to say so")
     network.calm()
 
-    assert operator.is_running
     assert_comes_back(place, seconds=150.0)
+    wait_until(lambda: "list fails" not in operator.ask("/readyz")[1], "the operator to take it back")
 
 
 def test_a_pod_that_went_while_nobody_watched_has_gone(operator: RunningOperator, network: Proxy, place: World) -> None:
@@ -159,22 +171,21 @@ def test_a_pod_that_went_while_nobody_watched_has_gone(operator: RunningOperator
     assert place.bound("third") == place.named("n1")
 
 
-def test_silence_is_told(operator: RunningOperator, replicas: Operators, network: Proxy) -> None:
-    watchful = replicas.add("watchful", roles="scheduler", account="dra-scheduler", watch_silence_seconds="3")
-    watchful.run()
+def test_silence_is_told(replicas: Operators, network: Proxy) -> None:
+    watchful = run_impatient(replicas, "watchful", "scheduler", 3)
     network.disturb(Match(method="GET", path="/deviceclasses"), answer(500), times=0)
     network.freeze_watches("/deviceclasses")
 
-    def silence() -> str:
+    def is_told() -> bool:
         status, text = watchful.ask("/readyz")
-        return text if status == 500 and "deviceclasses" in text else ""
+        return status == 500 and "deviceclasses: nothing heard for 3 s\n" in text
 
-    assert "deviceclasses: nothing heard for 3 s\n" in wait_until(silence, "the operator to say so")
+    wait_until(is_told, "the operator to say so")
 
 
 def test_a_cluster_in_which_nothing_changes_leaves_the_operator_ready(replicas: Operators, place: World) -> None:
     # The server sends no bookmark while nothing changes, and a watch is opened anew every 25 seconds.
-    operator = replicas.add("quiet", roles="scheduler", account="dra-scheduler", watch_silence_seconds="30")
+    operator = replicas.add("quiet", roles="scheduler", account="dra-scheduler", watch_silence_seconds="36")
     operator.run()
     answers = []
     for _ in range(40):

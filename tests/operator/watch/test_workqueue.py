@@ -4,6 +4,7 @@ import subprocess
 import sys
 
 import pytest
+import uvloop
 
 from dra_kube.errors import ConflictError, ThrottledError, UnclearError
 from dra_operating.loop import running, settle
@@ -148,3 +149,14 @@ def test_a_failure_is_logged_under_the_name_of_the_role_that_looks() -> None:
     (line,) = (json.loads(line) for line in shown.stderr.splitlines())
 
     assert (line["logger"], line["key"]) == ("dra_operator.kwok", "a")
+
+
+def test_a_key_that_is_due_at_once_can_be_set_again_on_the_operators_loop() -> None:
+    async def waiting() -> int:
+        queue = WorkQueue("kwok")
+        queue.add_in("a", 0)
+        queue.add_in("a", 60)
+        await settle()
+        return len(queue)
+
+    assert uvloop.run(waiting()) == 1

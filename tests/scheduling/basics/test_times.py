@@ -71,3 +71,7 @@ def test_a_written_time_reads_as_it_was(seconds: int) -> None:
 def test_a_time_within_a_second_is_written_as_its_end() -> None:
     assert time_of(0.2) == "1970-01-01T00:00:01Z"
     assert time_of(1_800_000_000) == "2027-01-15T08:00:00Z"
+
+
+def test_a_time_beyond_the_calendar_is_written_as_its_last_second():
+    assert time_of(1e300) == "9999-12-31T23:59:59Z"

@@ -1,6 +1,7 @@
 """The loop serves queues by their shares, whatever the size of its batches and the state of its back-offs."""
 
 from collections import Counter
+from itertools import product
 from random import Random
 
 import pytest
@@ -191,3 +192,55 @@ def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_re
 
     assert figures.fair_share["gpu"] == 4 * 10**9
     assert read(write(written)) == written
+
+
+def competing_gangs(api_version: str, spec: Json, first: str) -> tuple[list[Json], list[Json]]:
+    """Two gangs of three pods that come in turns. The group `old` is a second older than `young`."""
+    groups, pods = [], []
+    for second, name in enumerate(("old", "young")):
+        metadata = {
+            "name": name,
+            "uid": name,
+            "namespace": "default",
+            "creationTimestamp": f"2030-01-01T00:00:0{second}Z",
+        }
+        groups.append({"apiVersion": api_version, "kind": "PodGroup", "metadata": metadata, "spec": spec})
+    for number in (3, 2, 1):
+        for name in sorted(("old", "young"), key=lambda one: one != first):
+            (manifest,) = manifests({"pods": {f"{name}-{number}": pod("a")}})
+            manifest["metadata"]["creationTimestamp"] = "2030-01-01T00:00:02Z"
+            if "minMember" in spec:
+                manifest["metadata"]["annotations"] = {"pod-group-name": name}
+            else:
+                manifest["spec"]["schedulingGroup"] = {"podGroupName": name}
+            pods.append(manifest)
+    return groups, pods
+
+
+def winners(groups: list[Json], pods: list[Json], pauses: tuple[bool, ...]) -> set[str]:
+    """Returns the gangs that are placed if the loop decides after just these pods, and in the end."""
+    loop, placed = Loop(3), []
+    loop.add(*map(read, groups))
+    for number, (manifest, decides) in enumerate(zip(pods, (*pauses, True), strict=True)):
+        loop.scheduler.observe(ObjectChanged(read(manifest)), NOW - 1 + number / 100)
+        placed += loop.placed() if decides else []
+    return {name.partition("-")[0] for name in placed}
+
+
+EVERY_TIMING = list(product((False, True), repeat=5))
+
+
+@pytest.mark.parametrize("first", ["old", "young"])
+def test_of_two_gangs_of_kubernetes_the_one_with_the_first_pod_wins_whenever_the_loop_runs(first: str) -> None:
+    gangs = competing_gangs("scheduling.k8s.io/v1beta1", {"schedulingPolicy": {"gang": {"minCount": 3}}}, first)
+
+    assert [pauses for pauses in EVERY_TIMING if winners(*gangs, pauses) != {first}] == []
+
+
+def test_of_two_gangs_of_kai_the_older_group_wins_and_within_a_second_the_first_pod() -> None:
+    groups, pods = competing_gangs("scheduling.run.ai/v2alpha2", {"minMember": 3}, "young")
+    assert winners(groups, pods, EVERY_TIMING[0]) == {"old"}
+
+    groups[1]["metadata"]["creationTimestamp"] = groups[0]["metadata"]["creationTimestamp"]
+
+    assert [pauses for pauses in EVERY_TIMING if winners(groups, pods, pauses) != {"young"}] == []

@@ -15,6 +15,7 @@ from dra_scheduling.disruption import (
     next_decision,
     survey,
 )
+from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import DeviceID
 
 OPTIONS = WhatIfOptions(now=NOW)
@@ -373,3 +374,28 @@ def test_a_look_that_takes_too_long_ends_without_a_decision() -> None:
 
     assert next_decision(DisruptionView(fleet.cluster), late) is None
     assert decide(fleet) is not None
+
+
+def test_a_node_whose_provider_reports_drift_is_replaced() -> None:
+    fleet = Fleet(disruption={"consolidateAfter": "Never"})
+    fleet.node("a", "gpu-1")
+    fleet.pod("one", "a", gpus=1)
+    claim = fleet.claim_of("a")
+    reported = Condition(type="MachineDrifted", status="True", reason="TemplateChanged", message="another image")
+    fleet.cluster.apply(replace(claim, status=replace(claim.status, conditions=(*claim.status.conditions, reported))))
+
+    decision = decide(fleet)
+
+    assert (decision.reason, len(decision.created)) == ("Drifted", 1)
+    assert "another image" in decision.message
+
+
+def test_a_node_that_its_cloud_calls_otherwise_is_not_replaced_by_what_it_was_launched_as() -> None:
+    fleet = Fleet()
+    fleet.node("a", "gpu-1")
+    fleet.pod("one", "a", gpus=1)
+    node = fleet.cluster.nodes["a"].node
+    labels = node.metadata.labels | {"node.kubernetes.io/instance-type": "gpu-4"}
+    fleet.cluster.apply(replace(node, metadata=replace(node.metadata, labels=labels)))
+
+    assert decide(fleet) is None

@@ -219,3 +219,17 @@ def test_conditions_of_others_stay_as_they_are() -> None:
     quiet = after_looks(fleet, QUIET, claim=claim)
 
     assert quiet.status.conditions[:-1] == claim.status.conditions
+
+
+def test_drift_that_the_provider_reports_stays_until_the_provider_takes_it_back() -> None:
+    fleet = a_node()
+    claim = fleet.claim_of("a")
+    reported = Condition(type="MachineDrifted", status="True", reason="TemplateChanged", message="another image")
+    told = replace(claim, status=replace(claim.status, conditions=(*claim.status.conditions, reported)))
+
+    drifted = after_looks(fleet, claim=told)
+    assert said(drifted) == {"Drifted": "TemplateChanged"}
+    assert reported in drifted.status.conditions
+
+    rest = tuple(one for one in drifted.status.conditions if one != reported)
+    assert said(after_looks(fleet, claim=replace(claim, status=replace(claim.status, conditions=rest)))) == {}

@@ -299,3 +299,19 @@ def test_a_decision_is_neither_finished_nor_given_up_while_its_replacement_has_l
     (replacement,) = api.fleet.cluster.nodes.keys() - {"a"}
 
     assert next_steps(without_slices(api.fleet, replacement), WhatIfOptions(now=NOW)) == ()
+
+
+def test_a_replacement_of_a_slow_type_has_its_launch_time_on_top() -> None:
+    api = oversized()
+    api.take(api.begin())
+    api.settle()
+    (claim,) = replacements(api)
+    kind = api.fleet.cluster.inventory.instance_type("gpu-1")
+    labels = claim.metadata.labels | {"node.kubernetes.io/instance-type": kind.name}
+    api.fleet.cluster.apply(replace(kind, spec=replace(kind.spec, launch_timeout="2h")))
+    api.fleet.cluster.apply(replace(claim, metadata=replace(claim.metadata, labels=labels)))
+
+    api.settle("2026-01-02T02:59:00Z")
+    assert api.taken[3:] == []
+    api.settle("2026-01-02T03:01:00Z")
+    assert api.taken[3:] == ["remove pool/new", "give up pool/a", "reopen a"]

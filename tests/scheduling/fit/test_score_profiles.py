@@ -35,7 +35,7 @@ from dra_scheduling.model.pods import Affinity, NodeAffinity, Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 
-PAGE = (Path(__file__).parents[3] / "docs/scheduling.md").read_text()
+PAGE = (Path(__file__).parents[3] / "docs/use/placement.md").read_text()
 
 
 def asking(name: str, cpu: str, memory: str = "0", *, on: str = "") -> Pod:
@@ -121,10 +121,10 @@ def test_the_node_with_the_largest_sum_is_chosen_whatever_happened_before(seed: 
         wanted = _preferring(f"p{step}", world.choice((1, 50)), cpu=world.choice(("1", "2")))
         cluster.apply(wanted)
         before = _sums(cluster, wanted)
-        found = _assigned(cluster, [wanted])
-        if found:
-            best = min(before, key=lambda name: (-before[name], name))
-            assert found[0].node == best, before
+        best = sorted(before, key=lambda name: (-before[name], name))[:1]
+
+        assert [one.node for one in _assigned(cluster, [wanted])] == best, before
+        assert best or step, "the first pod finds an empty node"
 
 
 def _happen(world: random.Random, cluster: Cluster, step: int) -> None:

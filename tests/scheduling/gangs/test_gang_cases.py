@@ -19,7 +19,7 @@ from dra_scheduling.state.assignments import Assignment, OutOfBudget
 from dra_scheduling.wire import KubernetesObject
 
 QUEUES = {"quotas": {"top": -1, "default-queue": {"parent": "top"}}}
-FILES = sorted(Path(__file__).parent.glob("*.yaml"))
+FILES = [Path(__file__).with_name(name) for name in ("catalogue.yaml", "search.yaml")]
 CASES = {name: case for file in FILES for name, case in yaml.safe_load(file.read_text()).items()}
 
 

@@ -1,5 +1,6 @@
 # The group g, and its running pods by name with their subgroups. `then` is what happens to pods at each second: a phase,
-# `gone`, `terminating` (until second 120), or `stopped` (deleted, and exited with 0).
+# `gone`, `terminating` (until second 120), `stopped` (deleted, and exited with 0), `waiting` (for no node there is) or
+# `gated`. For `g` it is an edit of the group. Pods in `later` do not exist at first. The scheduler is interrupted at second 40.
 # `evicted` are the evictions by second; these pods go unless `stay`.
 X1 below the minimum: {group: {min: 3}, pods: &abc {a: "", b: "", c: ""}, then: &fails {10: {a: Failed}}, evicted: {70: b c}}
 X1 the minimum is met again: {group: {min: 3}, pods: *abc, then: {10: {a: gone}, 69: {a: Running}}, evicted: {}}
@@ -28,3 +29,34 @@ a new leader continues the grace period:
   group: {min: 4, status: {conditions: [{type: Stale, status: "True", reason: BelowMinimum, lastTransitionTime: "1969-12-31T23:59:15Z"}]}}
   pods: *abc
   evicted: {15: a b c}
+
+the minimum is raised: {group: {min: 3}, pods: &abcd {a: "", b: "", c: "", d: ""}, later: d, then: {10: &raised {g: {min: 4}, d: waiting}}, evicted: {}}
+and raised again after the interruption: {group: {min: 3}, pods: *abcd, later: d, then: {10: *raised, 50: {g: {min: 9}}}, evicted: {}}
+a member of the old minimum is lost: {group: {min: 3}, pods: *abcd, later: d, then: {10: *raised, 50: {a: gone}}, evicted: {110: b c}}
+what was surplus is lost: {group: {min: 2}, pods: *abcd, later: d, then: {10: *raised, 50: {a: gone}}, evicted: {}}
+the new minimum counts once it is met: {group: {min: 3}, pods: *abcd, later: d, then: {10: *raised, 20: {d: Running}, 50: {a: gone}}, evicted: {110: b c d}}
+scaled down and up again:
+  {group: {min: 3}, pods: *abc, then: {10: {g: {min: 2}, a: gone}, 20: {g: {min: 3}, a: waiting}}, evicted: {}}
+a subgroup is added: {group: {subgroups: {x: {min: 2}}}, pods: *tree, later: c, then: {10: {g: {subgroups: *xy}, c: waiting}}, evicted: {}}
+it hides no loss:
+  {group: {subgroups: {x: {min: 2}}}, pods: *tree, later: c, then: {10: {g: {subgroups: *xy}, c: waiting}, 20: {a: gone}}, evicted: {80: b}}
+a subgroup takes the place of another:
+  group: {subgroups: *xy}
+  pods: {a: x, b: x, c: y, d: z}
+  later: d
+  then: {10: {g: {subgroups: {x: {min: 2}, z: {min: 1}}}, c: gone, d: waiting}}
+  evicted: {}
+a completion excuses only its own subgroup: {group: {subgroups: *xy}, pods: *tree, then: {5: {c: Succeeded}, 10: {a: Failed}}, evicted: {70: b}}
+also when its pod is deleted: {group: {subgroups: *xy}, pods: *tree, then: {5: {c: Succeeded}, 10: {c: gone}}, evicted: {}}
+a replacement is gated: {group: {min: 3}, pods: *abcd, later: d, then: {10: {a: gone, d: gated}, 100: {d: waiting}}, evicted: {160: b c}}
+but not for ever:
+  {group: {min: 3}, pods: *abcd, later: d, then: {10: {a: gone, d: gated}}, until: 1400, evicted: {1270: b c}, after a restart: {1300: b c}}
+an update waits for the last old pod:
+  group: {min: 3}
+  pods: *abc
+  owner: StatefulSet
+  then: {10: {a: terminating, b: terminating}, 20: {b: gone}, 110: {a: gone}, 115: {a: Running, b: Running}}
+  evicted: {}
+a Job backs off: {group: {min: 3}, pods: *abcd, later: d, owner: Job, then: {10: {a: Failed}, 170: {d: Running}}, evicted: {}}
+the period starts with its replacement:
+  {group: {min: 3}, pods: *abcd, later: d, owner: Job, then: {10: {a: Failed}, 90: {d: waiting}}, evicted: {150: b c}}

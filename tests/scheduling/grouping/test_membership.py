@@ -230,3 +230,37 @@ def test_a_relay_that_loses_its_owner_is_an_ordinary_group() -> None:
 
     cluster.apply(relay)
     assert (job_in(cluster).queue, len(cluster.jobs.groups)) == ("q", 0)
+
+
+@pytest.mark.parametrize(("spec", "grace"), [({}, -1), ({"stalenessGracePeriod": "9s"}, 9)])
+def test_a_group_that_grove_has_written_is_left_to_grove_by_default(spec, grace):
+    group = owned("Pod", "PodGang", name="g").metadata
+    raw = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": write_value(group), "spec": spec}
+
+    assert job_in(cluster_with(read(raw), owned("Pod", **member_of("g")))).staleness_grace == grace
+
+
+@pytest.mark.parametrize(("queue", "priority", "jobs"), [("q", 5, 1), ("", 0, 1), ("", 5, 2)])
+def test_a_spark_driver_shares_its_job_unless_that_would_lend_its_priority_outside_a_queue(queue, priority, jobs):
+    labels = {"spark-app-selector": "app", "kai.scheduler/queue": queue}
+    driver = owned(
+        "Pod", "SparkApplication", {"priority": priority}, name="d", labels=labels | {"spark-role": "driver"}
+    )
+    executor = owned("Pod", "Pod", labels=labels | {"spark-role": "executor"})
+
+    index = cluster_with(driver, executor).jobs
+
+    assert len({index.job_of(driver).key, index.job_of(executor).key}) == jobs
+    assert (index.is_replaced(driver), index.comes_back(executor)) == (False, True)
+
+
+def test_a_new_worker_finds_its_segment_in_a_group_of_kai():
+    segments = [{"name": f"worker-{index}", "parent": "worker", "minMember": 2} for index in range(2)]
+    metadata = write_value(owned("Pod", "PyTorchJob", name="pg-x-u").metadata)
+    raw = {"metadata": metadata, "spec": {"subGroups": [{"name": "worker"}, *segments]}}
+    labels = {"training.kubeflow.org/replica-type": "worker", "training.kubeflow.org/replica-index": "3"}
+    pod = owned("Pod", "PyTorchJob", labels=labels)
+
+    cluster = cluster_with(read({"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", **raw}), pod)
+
+    assert cluster.jobs.leaf_of(job_in(cluster), pod) == "worker-1"

@@ -1,59 +1,135 @@
-"""When the loop evicts a gang that runs below its minimum."""
+"""When the loop evicts a gang that has lost a member."""
 
 from pathlib import Path
 
 import msgspec
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.group_reports import group_report, pod_group_status
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.stale_gangs import StaleState
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.wire import read
 
 CASES = yaml.safe_load(Path(__file__).with_name("stale.yaml").read_text())
-RESUMED_AT = 40
+INTERRUPTED_AT = 40
 
 
 def event(case: Json, name: str, what: str) -> ObjectChanged | ObjectRemoved:
     phase = {"gone": "Running", "terminating": "Running", "stopped": "Succeeded"}.get(what, what)
     said = {"group": f"g/{case['pods'][name]}", "runs": "n", "deleting": what == "stopped", "status": {"phase": phase}}
     said["spec"] = {"schedulerName": case.get("scheduler", "dra-scheduler"), **case.get("spec", {})}
+    said["metadata"] = {"ownerReferences": [owner_of(case)]} if "owner" in case else {}
     if what == "shutdown":
         said["status"] = {"phase": "Succeeded", "conditions": [{"type": "DisruptionTarget", "status": "True"}]}
     if what == "terminating":
-        said["metadata"] = {"deletionTimestamp": "1970-01-01T00:02:00Z"}
+        said["metadata"]["deletionTimestamp"] = "1970-01-01T00:02:00Z"
+    if what in {"waiting", "gated"}:
+        del said["runs"], said["status"]
+        said["spec"] |= {"nodeSelector": {"no": "node"}, "schedulingGates": [{"name": "g"}] if what == "gated" else []}
     (pod,) = (one for one in objects({"pods": {name: said}}) if isinstance(one, Pod))
     return ObjectRemoved(pod) if what == "gone" else ObjectChanged(pod)
 
 
-@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
-def test_a_stale_gang_is_evicted_after_its_grace_period(case: Json) -> None:
-    settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(case.get("mode", "on"))))
-    loop, evicted = Scheduler(settings), {}
-    rest = list(objects({"nodes": {"n": {}}, "groups": {"g": case["group"]}}))
-    for first in (*(event(case, name, "Running") for name in case["pods"]), *map(ObjectChanged, rest)):
-        loop.observe(first, 0)
-    loop.observe(LeadershipChanged(is_leading=True), 0)
+def owner_of(case: Json) -> Json:
+    version = "batch/v1" if case["owner"] == "Job" else "apps/v1"
+    return {"apiVersion": version, "kind": case["owner"], "name": "o", "uid": "o", "controller": True}
 
-    for now in range(200):
-        if now == RESUMED_AT:
-            state = msgspec.json.decode(msgspec.json.encode(loop.state), type=SchedulerState)
-            loop = Scheduler(settings, objects=[*rest, *loop.cluster.placements.pods.values()], state=state)
+
+class StalePlay:
+    """A loop with one group, whose status is written as the operator would."""
+
+    def __init__(self, case: Json) -> None:
+        self.settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(case.get("mode", "on"))))
+        self.loop, self.rest = Scheduler(self.settings), list(objects({"nodes": {"n": {}}}))
+        if case.get("owner") == "Job":
+            metadata = {"name": "o", "namespace": "default", "uid": "o"}
+            self.rest.append(read({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {}}))
+        (self.group,) = objects({"groups": {"g": case["group"]}})
+        running = [name for name in case["pods"] if name not in case.get("later", "")]
+        self._start([event(case, name, "Running").value for name in running], 0)
+
+    def edit(self, said: Json, now: float) -> None:
+        (edited,) = objects({"groups": {"g": said}})
+        self.group = replace(edited, status=self.group.status)
+        self.loop.observe(ObjectChanged(self.group), now)
+
+    def write_status(self, now: float) -> None:
+        cluster = self.loop.cluster
+        report = group_report(cluster, cluster.jobs.get(JobKey(*self.group.key)), {})
+        status = pod_group_status(report, self.group.status, time_of(now))
+        if status != self.group.status:
+            self.group = replace(self.group, status=status)
+            self.loop.observe(ObjectChanged(self.group), now)
+
+    def resume(self, now: float) -> None:
+        stale = msgspec.json.decode(msgspec.json.encode(self.loop.state.stale), type=StaleState)
+        state = replace(self.loop.state, stale=stale)
+        pods = self.loop.cluster.placements.pods.values()
+        self.loop = Scheduler(self.settings, objects=[*self.rest, self.group, *pods], state=state)
+
+    def restart(self, now: float) -> None:
+        pods = list(self.loop.cluster.placements.pods.values())
+        self.loop = Scheduler(self.settings)
+        self._start(pods, now)
+
+    def _start(self, pods: list[Pod], now: float) -> None:
+        for value in (*pods, *self.rest, self.group):
+            self.loop.observe(ObjectChanged(value), now)
+        self.loop.observe(LeadershipChanged(is_leading=True), now)
+
+
+@pytest.mark.parametrize("interruption", ["resume", "restart"])
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_stale_gang_is_evicted_after_its_grace_period(case: Json, interruption: str) -> None:
+    play, evicted = StalePlay(case), {}
+
+    for now in (*range(200), *range(200, case.get("until", 0), 10)):
+        if now == INTERRUPTED_AT:
+            getattr(play, interruption)(now)
         for name, what in case.get("then", {}).get(now, {}).items():
-            loop.observe(event(case, name, what), now)
-        due = loop.next_time()
-        for gang in loop.decide(now).stale if due is not None and due <= now else ():
+            if name == "g":
+                play.edit(what, now)
+            else:
+                play.loop.observe(event(case, name, what), now)
+        due = play.loop.next_time()
+        for gang in play.loop.decide(now).stale if due is not None and due <= now else ():
             evicted[now] = " ".join(pod.key.name for pod in gang.pods)
             for pod in () if case.get("stay") else gang.pods:
-                loop.observe(ObjectRemoved(pod), now)
+                play.loop.observe(ObjectRemoved(pod), now)
+        if now < INTERRUPTED_AT:
+            play.write_status(now)
 
-    assert (evicted, loop.next_time()) == (case["evicted"], None)
+    assert evicted == case.get(f"after a {interruption}", case["evicted"])
+    assert play.loop.next_time() is None or play.loop.backlog.waiting
+
+
+@pytest.mark.parametrize("policy", ["PreemptLowerPriority", "Never"])
+@pytest.mark.parametrize("seconds", [0, 30], ids=["already", "later"])
+def test_a_gang_stays_while_a_terminating_pod_frees_the_place_of_its_replacement(policy: str, seconds: int) -> None:
+    member = {"group": "g", "spec": {"preemptionPolicy": policy}}
+    pods = {"peer": {"runs": "a"}, "old": {**member, "runs": "a"}, "new": member}
+    world = VictimWorld(objects_of({"nodes": {"a": {"cpu": 2}}, "groups": {"g": {"min": 2}}, "pods": pods}))
+    peer = world.objects[Pod, "peer"]
+    before = [*world.run(), *world.run(seconds)] if seconds else []
+
+    world.put(replace(peer, metadata=replace(peer.metadata, deletion_timestamp=time_of(world.now + 180))))
+
+    assert not any(one.stale for one in (*before, *world.run(2), *world.run(2), *world.run(170)))
+    world.remove(Pod, "peer")
+    assert [one.pod.key.name for decided in world.run(1) for one in decided.assignments] == ["new"]
+    assert world.victims == []
 
 
 def test_a_gang_stays_while_victims_make_room_for_its_replacement() -> None:

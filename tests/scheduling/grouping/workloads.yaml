@@ -39,9 +39,9 @@ JobSet:
 JobSet in order:
   of: *jobset
   spec: {startupPolicy: {startupPolicyOrder: InOrder}, replicatedJobs: *jobs}
-  groups: &first ["1(a:1(a-replica-0:1) b:2(b-replica-0:4 b-replica-1:4))"]
+  groups: &first ["2(a:1(a-replica-0:1) b:2(b-replica-0:4 b-replica-1:4))"]
 JobSet with dependsOn: {of: *jobset, spec: {replicatedJobs: [*a, {<<: *b, dependsOn: [{name: a, status: Complete}]}]}, groups: *first}
-JobSet with a minimum: {of: *jobset, notes: {batch-min-member: "1"}, spec: {replicatedJobs: *jobs}, groups: *first}
+JobSet with a minimum: {of: *jobset, notes: {batch-min-member: "1"}, spec: {replicatedJobs: *jobs}, groups: ["1(a:1(a-replica-0:1) b:2(b-replica-0:4 b-replica-1:4))"]}
 JobSet with few completions and too high a minimum:
   of: *jobset
   notes: {batch-min-member: "9"}
@@ -63,9 +63,9 @@ JAXJob with minAvailable:
   {of: kubeflow.org/v1 JAXJob, spec: {runPolicy: {schedulingPolicy: {minAvailable: 2}}, jaxReplicaSpecs: {Worker: *three}}, groups: [2/3]}
 MPIJob: {of: kubeflow.org/v1 MPIJob, spec: {mpiReplicaSpecs: &mpi {Launcher: *one, Worker: *three}}, groups: [4]}
 MPIJob before its launcher exists:
-  {of: kubeflow.org/v2beta1 MPIJob, spec: {launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: *three}}, groups: [3]}
+  {of: kubeflow.org/v2beta1 MPIJob, spec: {launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: {Launcher: {}, Worker: *three}}, groups: ["2(worker:3 launcher:0)"]}
 MPIJob once its launcher exists:
-  {of: kubeflow.org/v2beta1 MPIJob, spec: {launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: *mpi}, groups: [4]}
+  {of: kubeflow.org/v2beta1 MPIJob, spec: {launcherCreationPolicy: WaitForWorkersReady, mpiReplicaSpecs: *mpi}, groups: ["2(worker:3 launcher:1)"]}
 PyTorchJob: {of: &pytorch kubeflow.org/v1 PyTorchJob, spec: {pytorchReplicaSpecs: *torch}, groups: ["2(master:1 worker:3)"]}
 PyTorchJob, elastic: {of: *pytorch, spec: &elastic {elasticPolicy: {minReplicas: 2}, pytorchReplicaSpecs: *torch}, groups: ["2(master:1 worker:1/3)"]}
 PyTorchJob in segments:
@@ -80,7 +80,7 @@ RayCluster:
   spec:
     headGroupSpec: *one
     workerGroupSpecs: [{<<: *three, groupName: Big_GPU, minReplicas: 2, numOfHosts: 2}, {<<: *three, groupName: b, suspend: true}]
-  groups: ["3(headgroup:1 big-gpu:4/6 b:0)"]
+  groups: ["3(headgroup:1 big-gpu:2(big-gpu.big_gpu-0:2 big-gpu.big_gpu-1:2 big-gpu.big_gpu-2:2) b:0)"]
 RayJob:
   of: ray.io/v1 RayJob
   labels: {ray.io/priority-class-name: high, priorityClassName: low}
@@ -99,7 +99,7 @@ LeaderWorkerSet:
   spec: {replicas: 2, leaderWorkerTemplate: {size: 3, leaderTemplate: *pod, workerTemplate: *pod}}
   groups: ["2(leader:1 workers:2)", "2(leader:1 workers:2)"]
 LeaderWorkerSet before its leader is ready:
-  {of: *lws, spec: {startupPolicy: LeaderReady, leaderWorkerTemplate: {size: 3, leaderTemplate: *pod}}, groups: ["1(leader:1)"]}
+  {of: *lws, spec: {startupPolicy: LeaderReady, leaderWorkerTemplate: {size: 3, leaderTemplate: *pod}}, groups: ["2(leader:1 workers:0)"]}
 LeaderWorkerSet in segments:
   of: *lws
   spec: {leaderWorkerTemplate: {size: 4, subGroupPolicy: {subGroupSize: 2}, workerTemplate: *pod}}
@@ -135,3 +135,27 @@ PodGang with constraints:
     # In place of its PodCliques.
     template: {metadata: {labels: {grove.io/podgang: w, grove.io/podclique: a}}, spec: *podspec}
   groups: ["2(s:1(a:1)@rack b:2/0)@zone"]
+
+# A required level in a pod template.
+in a JobSet:
+  of: *jobset
+  spec: {replicatedJobs: [{name: a, template: {spec: {parallelism: 2, template: &racked {metadata: {annotations: {kai.scheduler/topology-required-placement: rack}}, spec: *podspec}}}}]}
+  groups: ["1(a:1(a-replica-0:2@rack))"]
+in a plain Job: {of: *job, spec: {parallelism: 2, template: *racked}, groups: [1/2@rack]}
+in a TFJob:
+  {of: kubeflow.org/v1 TFJob, spec: {tfReplicaSpecs: {PS: *one, Worker: &inrack {replicas: 3, template: *racked}}}, groups: ["2(ps:1 worker:3@rack)"]}
+in an elastic MPIJob:
+  of: kubeflow.org/v2beta1 MPIJob
+  spec: {runPolicy: {schedulingPolicy: {minAvailable: 3}}, mpiReplicaSpecs: {Launcher: *one, Worker: *inrack}}
+  groups: ["2(launcher:1 worker:2/3@rack)"]
+in a PaddleJob: {of: kubeflow.org/v1 PaddleJob, spec: {paddleReplicaSpecs: {Master: {template: *racked}, Worker: *three}}, groups: ["2(master:1@rack worker:3)"]}
+of PyTorch's master: {of: *pytorch, spec: {pytorchReplicaSpecs: {Master: {template: *racked}, Worker: *three}}, groups: ["2(master:1@rack worker:3)"]}
+of a LeaderWorkerSet's workers:
+  {of: *lws, spec: {leaderWorkerTemplate: {size: 3, leaderTemplate: *pod, workerTemplate: *racked}}, groups: ["2(leader:1 workers:2@rack)"]}
+of its leader:
+  {of: *lws, spec: {leaderWorkerTemplate: {size: 3, leaderTemplate: *racked, workerTemplate: *pod}}, groups: ["2(leader:1@rack workers:2)"]}
+of both: {of: *lws, spec: {leaderWorkerTemplate: {size: 3, workerTemplate: *racked}}, groups: ["1(replica:2(leader:1 workers:2)@rack)"]}
+of workers in segments:
+  of: *lws
+  spec: {leaderWorkerTemplate: {size: 3, subGroupPolicy: {subGroupSize: 1, subGroupPolicyType: LeaderExcluded}, leaderTemplate: *pod, workerTemplate: *racked}}
+  groups: ["2(replica:2(segment-0:1(workers-0:1) segment-1:1(workers-1:1))@rack leader:1)"]

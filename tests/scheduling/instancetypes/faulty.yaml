@@ -262,3 +262,6 @@
     - ['spec.overhead["memory"]', takes 17Gi]
     - ["spec.devices.groups[0].name", "expected {index}"]
     - ["spec.devices.groups[1].name", GPU is no name]
+- name: a launch time-out without a unit
+  spec: {launchTimeout: "45"}
+  faults: [[spec.launchTimeout, expected a duration from 1s to 24h]]

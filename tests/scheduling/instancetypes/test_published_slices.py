@@ -38,7 +38,7 @@ def attribute(one: Expanded, name: str) -> dict[str, DeviceAttribute | None]:
     return {device.name: device.attributes.get(name) for device in devices}
 
 
-def group(name: str, count: int, **fields: Any) -> dict[str, Any]:  # noqa: ANN401  any part of a document
+def group(name: str, count: int, **fields: Any) -> dict[str, Any]:
     return {"driver": "d.io", "name": f"{name}-{{index}}", "count": count, **fields}
 
 

@@ -3,6 +3,7 @@
 import pytest
 
 from dra_builders.values import GPU_DRIVER, NIC_DRIVER, devices, labelled, pool, resource_slice
+from dra_cases.gpu_clusters import objects
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices, published_devices, shut_by
@@ -114,3 +115,14 @@ def test_only_the_newest_generation_is_what_a_driver_has_published() -> None:
     slices = index(piece("a", 2, generation=1), piece("b", 1, generation=2))
 
     assert published_devices(NODE, GPU_DRIVER, slices).keys() == {"b-0"}
+
+
+@pytest.mark.parametrize(("defined", "expected"), [("card", "open"), ("other", NOT_PUBLISHED)])
+def test_devices_that_draw_from_undefined_counters_keep_the_gate_shut(defined: str, expected: str) -> None:
+    slices = [
+        {"node": NODE, "count": 2, "counters": [[defined, {"m": 4}]]},
+        {"node": NODE, "count": 2, "devices": [{"name": "d", "draws": {"card": {"m": 1}}}]},
+    ]
+    published = [one for one in objects({"slices": slices}) if isinstance(one, ResourceSlice)]
+
+    assert reason(index(*published), "a") == expected

@@ -498,3 +498,32 @@ def test_of_foreign_claims_only_the_drivers_taint_is_taken_off() -> None:
     assert told(gate_step(situation(registered(), machine(taint), now=LATE))) == ["DRADriverPoolsTimeout"]
     step = gate_step(situation(registered(), machine(taint), slices=published("gpu-0"), now=LATE))
     assert step == ChangeNode(name="n1", uid="uid-n1", removed=(taint,))
+
+
+def test_what_the_cloud_says_of_a_node_is_kept_and_a_mismatch_is_reported_while_it_lasts() -> None:
+    zone, kind = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type"
+    promised = {zone: "a", kind: "t"}
+    of = replace(registered(), metadata=replace(OWNED, labels=promised))
+
+    first = next_step(situation(of, machine(labels={})))
+    assert (first.labels, first.default_labels) == (REGISTERED_ONLY, promised)
+
+    elsewhere = machine(labels={**REGISTERED_ONLY, zone: "b", kind: "t"})
+    shown = next_step(situation(of, elsewhere))
+    assert (said(shown, "LabelsAsPromised"), told(shown)) == (("False", "LabelsDiffer"), ["LabelsDiffer"])
+    assert f"node n1 has {zone}=b instead of a:" in shown.notices[0].message
+
+    reported = replace(of, status=shown.status)
+    assert isinstance(next_step(situation(reported, elsewhere)), ChangeNode)
+    assert next_step(situation(reported, machine(labels=REGISTERED_ONLY | promised))) == ChangeStatus(status=of.status)
+
+
+def test_a_node_waits_until_cluster_api_has_taken_its_taint_off() -> None:
+    taint = Taint(key="node.cluster.x-k8s.io/uninitialized", effect="NoSchedule")
+
+    step = next_step(situation(registered(drivers=""), machine(taint)))
+
+    assert said(step) == (
+        "Unknown",
+        "KnownEphemeralTaintsExist",
+    )

@@ -123,6 +123,12 @@
   nodes: {n1: {labels: {pool: default, type: plain, zone: z1}, closed: true}}
   pods: {p: {}}
   makes: [{pods: [p]}]
+- name: a node that has not registered yet is still its NodeClaim's
+  types: {plain: {cpu: 4}}
+  nodeclaims: {old: {is: {type: plain}, node: n1, pods: [p]}}
+  nodes: {n1: {labels: {type: plain, zone: z1}, taints: ["karpenter.sh/unregistered:NoExecute"]}}
+  pods: {p: {cpu: 2}, q: {cpu: 2}}
+  joins: {old: [p, q]}
 - name: pods on a node being set up take their room and their ports
   types: {plain: {cpu: 4}}
   nodeclaims: {old: {is: {type: plain}, node: n1, pods: []}}

@@ -104,3 +104,30 @@
       status: {retryAfter: "2030-01-01T02:00:00Z", deviceFailedOfferings: [{zone: z1, capacityType: on-demand}]}
   pods: {p: {wants: [r]}, q: {selector: {zone: z1}}}
   makes: [{pods: [p], needs: {zone: [z2]}}, {pods: [q], needs: {zone: [z1]}}]
+- name: an offering whose launch failed is avoided for every pod, before a dearer type
+  pools: {default: {needs: {zone: [z1, z2, z3]}}}
+  types:
+    scarce:
+      zones: [z1, z2, z3]
+      status: &sold_out
+        launchRetryAfter: "2030-01-01T02:00:00Z"
+        launchFailedOfferings: [{zone: z1, capacityType: on-demand}, {zone: z2, capacityType: on-demand}]
+        launchFailureMessage: "InsufficientCapacity: sold out"
+    dear: {price: 9}
+  pods: {p: {}}
+  makes: [{pods: [p], types: [scarce], needs: {zone: [z3]}}]
+- name: a pod that needs an offering whose launch failed is told what the provider said
+  types: {scarce: {zones: [z1, z2, z3], status: *sold_out}}
+  pods: {p: {selector: {zone: z1}}}
+  refuses: {p: ["failed to launch lately in z1 (on-demand), tried again at 2030-01-01T02:00:00Z (InsufficientCapacity: sold out)"]}
+- name: a machine that is launched takes pods whatever became of other launches
+  types: {scarce: {status: {launchRetryAfter: "2030-01-01T02:00:00Z"}}}
+  nodeclaims: {old: {is: {type: scarce}, conditions: {Launched: true}}}
+  pods: {p: {}}
+  joins: {old: [p]}
+- name: a node that its cloud calls otherwise will have the devices of the type that was launched
+  types: {gpu: {devices: {a: 1}}}
+  nodeclaims: {old: {is: {type: gpu}, node: n1, conditions: {Launched: true, Registered: true}}}
+  nodes: {n1: {cpu: 4, labels: {pool: default, type: g9.xlarge}}}
+  pods: {p: {wants: [r]}}
+  joins: {old: [p]}

@@ -36,6 +36,7 @@ class Server(Cluster):
         self.made: dict[str, NodeClaim] = {}
         self.bound: dict[str, str] = {}
         self.told: dict[str, str] = {}
+        self.victims: list[str] = []
         self.settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
         self.restart()
         self.play = Play()
@@ -60,6 +61,7 @@ class Server(Cluster):
             decided = self.loop.decide(self.now)
             self.told |= {one.pod.metadata.name: one.message for one in decided.conditions}
             self.bound |= {one.pod.metadata.name: one.node for group in decided.bind_groups for one in group.members}
+            self.victims += sorted(one.key.name for one in decided.victims)
             for order in decided.node_claims:
                 self.made[order.claim.name] = order.claim
                 self.apply(order.claim)
@@ -166,3 +168,27 @@ def test_an_explanation_finds_the_held_nodes_without_the_loop() -> None:
     (nodes,) = explain_with_supply(cluster, pod, time_of(server.now)).nodes
 
     assert "held for PodGroup default/g" in nodes.view.refusals[0].message
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize(("is_launched", "victims"), [(True, ["low"]), (False, [])])
+def test_nobody_is_evicted_for_a_gang_before_all_its_new_nodes_are_there(is_launched, victims, restarts):
+    low, high = {"runs": "old", "cpu": 8}, {"group": "g", "cpu": 8, "count": 3, "priority": 9}
+    world = {"pools": {"default": {"limits": {"nodes": 2}}}, "nodes": {"old": {"cpu": 8}}, "groups": {"g": {"min": 3}}}
+    server = Server(world | {"pods": {"low": low, "p": high}})
+    first, last = server.made.values()
+
+    server.launch(first)
+    if restarts:
+        server.restart()
+        server.wait()
+    assert not server.victims
+    if is_launched:
+        server.play.add({"pods": {"backlog": {"cpu": 8}}})
+        server.launch(last)
+    else:
+        server.apply(replace(last, status=NodeClaimStatus(conditions=(Condition(type="Launched", status="False"),))))
+        server.wait()
+        server.wait()
+
+    assert (server.victims, server.bound, len(server.made)) == (victims, {}, 2 if is_launched else 3)

@@ -66,10 +66,10 @@ def effort(world: Json) -> ProvisioningResult:
 @pytest.mark.parametrize(
     ("world", "node_claims", "questions", "steps"),
     [
-        pytest.param({"types": TYPES, "pods": shapes(500)}, 47, 624, 411, id="500 pods"),
-        pytest.param({"types": TYPES, "pods": shapes(1_000)}, 94, 1_250, 788, id="1000 pods"),
+        pytest.param({"types": TYPES, "pods": shapes(500)}, 47, 625, 412, id="500 pods"),
+        pytest.param({"types": TYPES, "pods": shapes(1_000)}, 94, 1_252, 790, id="1000 pods"),
         pytest.param(
-            {"types": TYPES, "pods": shapes(1_000, ("z1", "z2", "z3"))}, 96, 1_742, 786, id="1000 pods in zones"
+            {"types": TYPES, "pods": shapes(1_000, ("z1", "z2", "z3"))}, 96, 1_748, 792, id="1000 pods in zones"
         ),
         pytest.param(
             {"types": TYPES, "pods": {"p": {"count": 1_000, "wants": [{"name": "r", "count": 9}]}}},

@@ -44,7 +44,7 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
 
 
 def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:
-    page = (Path(__file__).parents[3] / "docs/preemption.md").read_text()
+    page = (Path(__file__).parents[3] / "docs/use/preemption.md").read_text()
     manifests = page.partition("```yaml")[2].partition("```")[0]
     world = VictimWorld(list(map(read, yaml.safe_load_all(manifests))))
     world.run()

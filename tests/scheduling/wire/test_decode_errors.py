@@ -100,7 +100,12 @@ def refusals(raw: dict[str, Any]) -> tuple[WireFault, ...]:
         (with_spec(TYPE, overheads={}), ["$.spec.overheads: unknown field, expected overhead"]),
         (
             with_spec(TYPE, offerings=[{"zone": "z", "cost": 1}]),
-            ["$.spec.offerings[0].cost: unknown field, expected one of price, available, capacity, capacityType"],
+            [
+                (
+                    "$.spec.offerings[0].cost: unknown field, "
+                    "expected one of price, available, capacity, capacityType and 1 more"
+                )
+            ],
         ),
         (
             with_spec(POOL, disruption={"budgets": [{"node": "1"}]}),

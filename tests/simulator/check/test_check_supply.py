@@ -99,7 +99,7 @@ def test_a_type_without_memory_is_one_that_the_api_server_refuses() -> None:
 def test_a_pool_whose_nodes_others_make_is_named() -> None:
     pool = manifests({"pools": {"theirs": {}}})[0]
     pool["spec"]["template"]["spec"]["nodeClassRef"]["group"] = "karpenter.k8s.aws"
-    told = "others make the nodes of karpenter.k8s.aws, the operator only plans with them"
+    told = "others make the nodes of karpenter.k8s.aws; the operator orders some only with DRA_NODECLAIMS=karpenter"
     assert findings_in(GPU, pool) == [f"warning NodePool theirs $.spec.template.spec.nodeClassRef.group: {told}"]
 
 

@@ -16,7 +16,7 @@ POOL = """
 apiVersion: karpenter.sh/v1
 kind: NodePool
 metadata: {name: p}
-spec: {template: {spec: {nodeClassRef: {group: dra-scheduler.dev, kind: NodeClass, name: n}, requirements: []}}, %s: 1}
+spec: {template: {spec: {nodeClassRef: {group: dra-scheduler.dev, kind: NodeClass, name: c}, requirements: []}}, %s: 1}
 """
 
 
@@ -28,7 +28,7 @@ def test_every_fault_of_an_object_that_cannot_be_read_is_told() -> None:
         "-: InstanceType t: $.spec.offerings[0]: missing required field price",
         (
             "-: InstanceType t: $.spec.offerings[0].cost: "
-            "unknown field, expected one of price, available, capacity, capacityType"
+            "unknown field, expected one of price, available, capacity, capacityType and 1 more"
         ),
     ]
 

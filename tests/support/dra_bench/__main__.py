@@ -1,4 +1,4 @@
-"""`make bench`: each section measures, shows its table, and puts it into `docs/benchmarks.md`."""
+"""`make bench`: each section measures, shows its table, and puts it into `docs/reference/benchmarks.md`."""
 
 import argparse
 import sys
@@ -30,7 +30,7 @@ from dra_bench import (
     startup,
     sweeps,
 )
-from dra_bench.machine import this_machine
+from dra_bench.machine import Machine, this_machine
 from dra_bench.pod_workloads import WORKLOADS
 from dra_bench.report import Table, is_chosen
 from dra_controlplane.errors import ControlPlaneError
@@ -57,6 +57,7 @@ SECTIONS: Mapping[str, Section] = {
     "decisions": Section(decisions.measure, decisions.table),
     "pod-rules": Section(pod_rules.measure, pod_rules.table, SELECTABLE),
     "binds": Section(binds.measure, binds.table),
+    "binds-by-role": Section(partial(binds.measure, names=binds.CONTESTANTS), binds.table),
     **BINDS_WITHOUT_DEVICES,
     "start-up": Section(partial(startup.measure, startup.PLAIN), startup.table, ("size",)),
     "operator-memory": Section(partial(startup.measure, startup.WITH_TERMS), startup.table, ("size",)),
@@ -73,7 +74,23 @@ SECTIONS: Mapping[str, Section] = {
     "victim-decisions": Section(partial(job_decisions.measure, job_decisions.VICTIMS), job_decisions.table, SELECTABLE),
     "victim-binds": Section(job_binds.measure_reclaim, job_binds.reclaim_table, SELECTABLE),
 }
+ON_PAGE = (
+    "decisions",
+    "binds-plain",
+    "binds",
+    "start-up",
+    "victim-decisions",
+    "gang-decisions",
+    "queues",
+    "pod-rules",
+    "gang-binds",
+    "one-pod",
+    "searches",
+    "planning",
+)
+"""What is measured unless sections are named: a quarter of an hour on two cores."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
+    "all": tuple(SECTIONS),
     "allocator": ("searches", "one-pod", "memory"),
     "gangs": ("gang-decisions", "gang-binds"),
     "victims": ("victim-decisions", "victim-binds"),
@@ -83,12 +100,16 @@ GROUPS: Mapping[str, tuple[str, ...]] = {
 def main() -> int:
     """Return 0 when everything was measured, 1 if something did not start or became dearer, 130 after Ctrl-C."""
     arguments = _arguments()
-    results: dict[str, object] = {"machine": this_machine()}
+    machine = this_machine()
+    results: dict[str, object] = {"machine": machine}
     try:
         if arguments.against:
             return _compare(arguments, results)
-        for name in arguments.only or SECTIONS:
-            results[name] = _run(name, arguments)
+        _say(f"on {machine}")
+        sections = arguments.only or ON_PAGE
+        written = ON_PAGE if _takes_page(arguments, sections, machine) else ()
+        for name in sections:
+            results[name] = _run(name, arguments, is_written=name in written)
     except (ControlPlaneError, OracleError, TimeoutError, RuntimeError) as error:
         _say(f"failed: {error}")
         return FAILED
@@ -116,13 +137,13 @@ def _arguments() -> argparse.Namespace:
 
 
 def names(text: str) -> tuple[str, ...]:
-    """Return the sections that a comma list names, each once; all of them for an empty one."""
+    """Return the sections that a comma list names, each once; those of the page for an empty one."""
     wanted = [name.strip() for name in text.split(",") if name.strip()]
     if unknown := sorted(set(wanted) - set(SECTIONS) - set(GROUPS)):
         known = ", ".join((*SECTIONS, *GROUPS))
         raise argparse.ArgumentTypeError(f"there is no section {unknown[0]}, only {known}")
     chosen = (section for name in wanted for section in GROUPS.get(name, (name,)))
-    return tuple(dict.fromkeys(chosen)) or tuple(SECTIONS)
+    return tuple(dict.fromkeys(chosen)) or ON_PAGE
 
 
 def row_patterns(text: str) -> tuple[str, ...]:
@@ -146,14 +167,25 @@ def _compare(arguments: argparse.Namespace, results: dict[str, object]) -> int:
     return FAILED if worse else 0
 
 
-def _run(name: str, arguments: argparse.Namespace) -> Sequence[Any]:
-    section, machine, started = SECTIONS[name], this_machine(), time.monotonic()
-    _say(f"{name}: on {machine}")
+def _takes_page(arguments: argparse.Namespace, sections: Sequence[str], machine: Machine) -> bool:
+    """Return whether results go into the page, whose figures are all of one commit; a whole run begins it anew."""
+    if arguments.no_page or arguments.rows or arguments.size:
+        return False
+    if set(sections) >= set(ON_PAGE):
+        page.begin(machine, ON_PAGE)
+    elif not page.is_of(machine.commit):
+        _say(f"{page.PAGE.name} is of another commit, and stays as it is")
+        return False
+    return True
+
+
+def _run(name: str, arguments: argparse.Namespace, *, is_written: bool) -> Sequence[Any]:
+    section, started = SECTIONS[name], time.monotonic()
     options = {key: value for key, value in vars(arguments).items() if key in section.options and value}
     measured = section.measure(lambda line: _say(f"{name}: {line}"), **options)
     table = section.table(measured)
-    if not arguments.no_page and not options:
-        page.write(name, f"{table.markdown()}\n{machine}.\n")
+    if is_written:
+        page.write(name, table.markdown())
     if arguments.output == "table":
         _show(name, table)
     _say(f"{name}: measured in {time.monotonic() - started:.0f} s")

@@ -1,10 +1,12 @@
-"""`make bench BENCH="--against COMMIT"`: another commit beside this one, each measured in turn by what it brings along.
+"""`make bench BENCH="--against COMMIT"`: another commit beside this one, measured in turn.
 
-A commit's own benchmark measures it, whatever its modules are called; measures are found again by their names.
+This tree's benchmark measures both, so that the same is timed. A commit that lacks what it imports is measured by its
+own benchmark; measures are found again by their names.
 Kubernetes' allocator, which the usual page shows beside ours, is left out: it is the same for both.
 """
 
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -29,6 +31,8 @@ SIZES = frozenset({"nodes", "pods", "world", "fleet", "types", "pod", "kind", "s
 """What tells rows of a section apart."""
 CODE = ("scheduling", "binder", "operator", *(f"tests/{one}" for one in ("controlplane", "cases", "cluster", "bench")))
 TOOLS = ("tests/oracle", "tests/operator", "tests/binder", "tests/demo", "tests/support")
+LENT = "lent"
+"""The folder in the other commit for the benchmark of this tree."""
 WORKER = """
 import contextlib, sys
 from dra_bench import upstream
@@ -69,7 +73,16 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
             unpacked(commit, other)
         except subprocess.CalledProcessError as error:
             raise RuntimeError(f"there is no commit {commit}: {error.stderr.decode().strip()}") from error
+        _lend_benchmark(other, say)
         return [change for section in sections for change in _section(section, other, say)]
+
+
+def _lend_benchmark(other: Path, say: Say) -> None:
+    lent = other / LENT / "dra_bench"
+    shutil.copytree(Path(__file__).parent, lent)
+    if _python(other, "import dra_bench.__main__").returncode:
+        shutil.rmtree(lent)
+        say("that commit is measured by its own benchmark, which may time other calls")
 
 
 def _section(section: str, other: Path, say: Say) -> Iterator[Change]:
@@ -113,15 +126,19 @@ def _floats(value: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, f
             yield from _floats(one, f"{prefix}{key}.")
 
 
-def _measured(section: str, tree: Path) -> Sequence[Mapping[str, Any]]:
-    path = os.pathsep.join(str(tree / folder) for folder in (*CODE, *TOOLS))
-    ended = subprocess.run(
-        [sys.executable, "-c", WORKER, "--only", section, "-o", "json", "--no-page"],
+def _python(tree: Path, program: str, *arguments: str) -> subprocess.CompletedProcess[bytes]:
+    path = os.pathsep.join(str(tree / folder) for folder in (LENT, *CODE, *TOOLS))
+    return subprocess.run(
+        [sys.executable, "-c", program, *arguments],
         env={**os.environ, "PYTHONPATH": path},
         cwd=tree,
         capture_output=True,
         check=False,
     )
+
+
+def _measured(section: str, tree: Path) -> Sequence[Mapping[str, Any]]:
+    ended = _python(tree, WORKER, "--only", section, "-o", "json", "--no-page")
     if ended.returncode:
         raise RuntimeError(f"{section} of {tree} failed: {ended.stderr.decode().strip().rpartition(chr(10))[2]}")
     rows: Sequence[Mapping[str, Any]] = msgspec.json.decode(ended.stdout)[section]

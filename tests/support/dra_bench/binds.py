@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 import msgspec
@@ -31,6 +31,8 @@ class Workload(msgspec.Struct, frozen=True):
     pods: int
     nodes: int = NODES
     gang: int = 0
+    runs: int = 1
+    """A short workload is measured several times, the schedulers in turn; each is given its median run."""
 
     def manifests(self, scheduler: str) -> list[world.Json]:
         """The objects whose creation starts the clock."""
@@ -53,8 +55,12 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     costs: dict[str, Cost]
 
 
-WORKLOADS = (Workload("extended", 4_000), Workload("template", 4_000))
-WITHOUT_DEVICES = (Workload("plain", 2_000), Workload("spread", 2_000), Workload("anti-affinity", 2_000, nodes=2_000))
+WORKLOADS = (Workload("extended", 2_000), Workload("template", 2_000))
+WITHOUT_DEVICES = (
+    Workload("plain", 2_000, runs=3),
+    Workload("spread", 2_000),
+    Workload("anti-affinity", 2_000, nodes=2_000),
+)
 Scheduler = Callable[[ControlPlane], AbstractContextManager[Mapping[str, int]]]
 """Starts a scheduler beside a control plane; yields the process ids by name."""
 
@@ -110,11 +116,17 @@ CONTESTANTS: Mapping[str, Contestant] = {
     "dra-scheduler": Contestant("dra-scheduler", one_process),
     "dra-scheduler, a process a role": Contestant("dra-scheduler", two_processes),
 }
+USUAL = (PEER, "dra-scheduler")
 
 
-def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS) -> list[Binds]:
-    """Measure every workload with every scheduler, one after the other."""
-    return [measure_one(workload, name, say) for workload in workloads for name in CONTESTANTS]
+def measure(say: Say, workloads: Sequence[Workload] = WORKLOADS, names: Iterable[str] = USUAL) -> list[Binds]:
+    """Measure every workload with each of the schedulers, one after the other."""
+    medians: list[Binds] = []
+    for workload in workloads:
+        rounds = [[measure_one(workload, name, say) for name in names] for _ in range(workload.runs)]
+        by_scheduler = zip(*rounds, strict=True)
+        medians += [sorted(runs, key=lambda one: one.pods_per_second)[len(runs) // 2] for runs in by_scheduler]
+    return medians
 
 
 def measure_one(workload: Workload, name: str, say: Say) -> Binds:

@@ -44,7 +44,6 @@ ROOT = "resource.kubernetes.io/pcieRoot"
 RUNS = 5
 TYPES = 400
 GPUS = 8
-TARGET = 100.0
 KINDS = {"8 and 32": (32,), "8 and 32, 8 and 16, none": (32, 16, 32, 16, 0)}
 """Network devices of the types beside 8 GPUs, in turn."""
 
@@ -169,7 +168,6 @@ def table(results: Sequence[Answer]) -> Table:
         "types",
         "pod",
         "solvable",
-        "target ms",
         "ours ms",
         "CPU ms",
         "second candidate ms",
@@ -184,7 +182,6 @@ def _row(one: Answer) -> tuple[str, ...]:
         one.types,
         one.pod,
         "yes" if one.is_solvable else "no",
-        f"{TARGET:.0f}",
         milliseconds(one.first.wall),
         milliseconds(one.first.cpu),
         milliseconds(one.second.wall),

@@ -15,16 +15,24 @@ class Took(msgspec.Struct, frozen=True):
     wall: float
     cpu: float
 
+    def __add__(self, other: "Took") -> "Took":
+        return Took(self.wall + other.wall, self.cpu + other.cpu)
+
     def __sub__(self, other: "Took") -> "Took":
         return Took(self.wall - other.wall, self.cpu - other.cpu)
+
+
+def running_time() -> Took:
+    """Return both clocks; only differences mean something."""
+    return Took(time.perf_counter() * 1e3, time.process_time() * 1e3)
 
 
 def timed(action: Callable[[], object]) -> Took:
     """Return what the action took; what waits to be collected is collected before."""
     gc.collect()
-    wall, cpu = time.perf_counter(), time.process_time()
+    started = running_time()
     action()
-    return Took((time.perf_counter() - wall) * 1e3, (time.process_time() - cpu) * 1e3)
+    return running_time() - started
 
 
 @contextmanager

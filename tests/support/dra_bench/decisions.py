@@ -1,17 +1,13 @@
-"""Decisions only: how many pods a second the library places, and how that grows with the cluster."""
+"""Decisions only: how many pods a second `Scheduler.decide` places, and how that grows with the cluster."""
 
-import gc
-import time
 from collections.abc import Sequence
 
 import msgspec
 
 from dra_bench import world
-from dra_bench.clock import frozen_heap
+from dra_bench.clock import frozen_heap, timed
+from dra_bench.deciding import Deciding
 from dra_bench.report import Say, Table
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 
 SIZES = (100, 500, 1_000, 5_000)
@@ -26,8 +22,7 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     placed: int
     pods_per_second: float
     pods_per_cpu_second: float
-    search_steps: int
-    build_seconds: float
+    build_cpu_seconds: float
 
 
 def measure(say: Say) -> list[Decisions]:
@@ -45,23 +40,16 @@ def _measure(nodes: int, say: Say) -> Decisions:
 def _run(nodes: int) -> Decisions:
     objects = [read(item) for item in world.cluster(nodes)]
     pods = [read(_with_identity(world.pod(number, "dra-scheduler", "extended"))) for number in range(PODS)]
-    cluster = Cluster()
-    gc.collect()
-    started = time.perf_counter()
-    for item in (*objects, *pods):
-        cluster.apply(item)
-    taken_in = time.perf_counter() - started
+    deciding = Deciding()
+    taken_in = timed(lambda: deciding.observe((*objects, *pods)))
     with frozen_heap():
-        started, used = time.perf_counter(), time.process_time()
-        result = schedule(cluster, cluster.pending())
-        elapsed, used = time.perf_counter() - started, time.process_time() - used
+        took = deciding.decide()
     return Decisions(
         nodes=nodes,
-        placed=sum(isinstance(outcome, Assignment) for outcome in result.outcomes),
-        pods_per_second=PODS / elapsed,
-        pods_per_cpu_second=PODS / used,
-        search_steps=result.search_steps,
-        build_seconds=taken_in,
+        placed=deciding.placed,
+        pods_per_second=PODS * 1e3 / took.wall,
+        pods_per_cpu_second=PODS * 1e3 / took.cpu,
+        build_cpu_seconds=taken_in.cpu / 1e3,
     )
 
 
@@ -73,7 +61,7 @@ def _with_identity(pod: world.Json) -> world.Json:
 
 def table(results: Sequence[Decisions]) -> Table:
     """Return one row a size."""
-    columns = ("nodes", "placed", "pods/s", "pods per CPU second", "search steps", "seconds to take the cluster in")
+    columns = ("nodes", "placed", "pods/s", "pods per CPU second", "CPU seconds to take the cluster in")
     return Table(columns, tuple(map(_row, results)))
 
 
@@ -83,6 +71,5 @@ def _row(one: Decisions) -> tuple[str, ...]:
         f"{one.placed:,} of {PODS:,}",
         f"{one.pods_per_second:,.0f}",
         f"{one.pods_per_cpu_second:,.0f}",
-        f"{one.search_steps:,}",
-        f"{one.build_seconds:.2f}",
+        f"{one.build_cpu_seconds:.2f}",
     )

@@ -25,7 +25,6 @@ SIZES = (1, 2, 4, 8)
 VARIANTS = 100
 RUNS = 3
 LIMIT_SECONDS = 120
-TARGET_SECONDS = 2.0
 WORLDS = ("room elsewhere", "no room elsewhere")
 """Whether pods of a candidate find free devices on other nodes, or need a new node out of 400 instance types."""
 
@@ -123,7 +122,6 @@ def table(results: Sequence[Asked]) -> Table:
         "pods",
         "nodes that could go",
         "new nodes for that",
-        "target s",
         "s",
         "s, asked again",
         "s, a decision",
@@ -138,7 +136,6 @@ def _row(one: Asked) -> tuple[str, ...]:
         f"{one.pods:,}",
         f"{one.possible} of {CANDIDATES}",
         f"{one.created:,}",
-        f"{TARGET_SECONDS:.0f}",
         f"{one.seconds:.2f}",
         f"{one.again:.2f}",
         f"{one.decision:.2f}",

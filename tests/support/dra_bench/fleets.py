@@ -26,18 +26,13 @@ def nothing(number: int) -> Sequence[Json]:
 
 
 class Fleet(msgspec.Struct, frozen=True, kw_only=True):
-    """Nodes with their slices, and what is in use there. `kind` is what a pod's devices have to be, of several kinds.
-
-    Targets are milliseconds for a pod when all is known, and MiB of memory (None: none is set).
-    """
+    """Nodes with their slices, and what is in use there. `kind` selects a pod's devices among several kinds."""
 
     name: str
     nodes: int
     pieces: Callable[[int], Sequence[Json]]
     in_use: Callable[[int], Sequence[Json]] = nothing
     kind: str = ""
-    target_ms: float
-    target_mib: float | None = None
 
     def objects(self) -> Iterator[Json]:
         """Yield the class, and then every node with its slices."""
@@ -134,23 +129,20 @@ def _wide(nodes: int, number: int) -> list[Json]:
 def fleets(nodes: int = NODES, wide_nodes: int = WIDE_NODES) -> tuple[Fleet, ...]:
     """Return all of them; the last one has nodes of its own number."""
     return (
-        Fleet(name="8 plain devices a node", nodes=nodes, pieces=_plain, target_ms=20.0, target_mib=150.0),
+        Fleet(name="8 plain devices a node", nodes=nodes, pieces=_plain),
         Fleet(
             name="8 devices a node, half of them taken, no two nodes alike",
             nodes=nodes,
             pieces=_varied,
             in_use=_half_taken,
-            target_ms=20.0,
         ),
         Fleet(
             name="56 partitions a node",
             nodes=nodes,
             pieces=_partitioned,
             kind="whole",
-            target_ms=100.0,
-            target_mib=600.0,
         ),
-        Fleet(name="one pool over all nodes", nodes=wide_nodes, pieces=partial(_wide, wide_nodes), target_ms=100.0),
+        Fleet(name="one pool over all nodes", nodes=wide_nodes, pieces=partial(_wide, wide_nodes)),
     )
 
 

@@ -26,8 +26,6 @@ REQUESTS = "dra_scheduler_api_requests_total{"
 SLICE_EVENTS = 'dra_scheduler_watch_events_total{novelty="news",resource="resourceslices"}'
 SHOWN = 0.05
 """Of fewer requests a node nothing is said."""
-TARGET_CPU = 30.0
-TARGET_SECONDS = 1.0
 
 
 class Gate(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -134,9 +132,7 @@ def table(results: Sequence[Gate]) -> Table:
         "slices before",
         "s from last slice to Initialized: median",
         "worst",
-        "target s",
         "CPU s",
-        "target s",
         "CPU ms a slice event",
         "requests a node",
         "peak MiB",
@@ -151,9 +147,7 @@ def _row(one: Gate) -> tuple[str, ...]:
         f"{one.slices_before:,}",
         f"{median(one.seconds):.2f}",
         f"{max(one.seconds):.2f}",
-        f"{TARGET_SECONDS:g}" if is_single else "",
         f"{one.cpu_seconds:.1f}",
-        "" if is_single else f"{TARGET_CPU:g}",
         f"{one.cpu_seconds / one.slice_events * 1_000:.2f}",
         ", ".join(f"{count:.1f} {what}" for what, count in one.requests.items() if count >= SHOWN),
         f"{one.peak_mib:.0f}",

@@ -15,6 +15,7 @@ from dra_controlplane.installation import BASE, DEVELOPMENT, apply_rights, insta
 from dra_controlplane.server import ControlPlane
 
 GANG_ROWS = {"gangs-extended": "extended", "gangs-template": "template"}
+GANG_NODES = 125
 RECLAIM_ROW = "reclaim-one"
 RECLAIMERS = 3
 
@@ -26,11 +27,11 @@ class Reclaimed(msgspec.Struct, frozen=True):
     seconds: tuple[float, ...]
 
 
-def measure_gangs(say: Say, rows: Sequence[str] = (), size: int = binds.NODES) -> list[binds.Binds]:
+def measure_gangs(say: Say, rows: Sequence[str] = ("gangs-extended",), size: int = GANG_NODES) -> list[binds.Binds]:
     """Measure one Job of 8 pods for each of `size` nodes, with kube-scheduler and with the operator."""
     kinds = [kind for name, kind in GANG_ROWS.items() if is_chosen(name, rows)]
     workloads = [binds.Workload(kind, size * world.DEVICES, size, gang=world.DEVICES) for kind in kinds]
-    return [binds.measure_one(one, name, say) for one in workloads for name in (binds.PEER, "dra-scheduler")]
+    return binds.measure(say, workloads)
 
 
 def measure_reclaim(say: Say, rows: Sequence[str] = (), size: int = binds.NODES) -> list[Reclaimed]:

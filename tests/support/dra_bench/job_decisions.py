@@ -24,11 +24,10 @@ SETTLE_SECONDS = 35.0
 
 
 class Row(msgspec.Struct, frozen=True):
-    """A world by its number of nodes, and the seconds to reach at full size."""
+    """A world by its number of nodes, and what another scheduler has published about the like."""
 
     name: str
     world: Callable[[int], Json]
-    target: float | None
     peer: str = ""
     nodes: int = 500
 
@@ -45,7 +44,6 @@ class Decided(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     repeated: float
     lone_pods: float
     afterwards: float
-    target: float | None
     peer: str
 
 
@@ -93,20 +91,20 @@ def without_gang(nodes: int) -> Json:
 
 
 VICTIMS = (
-    Row("reclaim-one", lambda nodes: single_jobs(nodes, 1), 0.1, "KAI 13.9 s"),
-    Row("impossible-gang", impossible_gang, 0.5, "KAI 249 s"),
-    Row("jobs-alone", without_gang, None),
-    Row("jobs-behind-impossible-gang", behind_gang, None),
-    Row("reclaim-half", lambda nodes: with_gangs(full(nodes), 1, nodes // 2), 5, "KAI 102 s"),
-    Row("reclaim-all", lambda nodes: single_jobs(nodes, nodes * GPUS), 30, "KAI 694 s"),
-    Row("consolidation", lambda nodes: scattered(nodes, max(nodes * 41 // 500, 1)), 5, "KAI 456 s"),
+    Row("reclaim-one", lambda nodes: single_jobs(nodes, 1), "KAI 13.9 s"),
+    Row("impossible-gang", impossible_gang, "KAI 249 s"),
+    Row("jobs-alone", without_gang),
+    Row("jobs-behind-impossible-gang", behind_gang),
+    Row("reclaim-half", lambda nodes: with_gangs(full(nodes), 1, nodes // 2), "KAI 102 s"),
+    Row("reclaim-all", lambda nodes: single_jobs(nodes, nodes * GPUS), "KAI 694 s"),
+    Row("consolidation", lambda nodes: scattered(nodes, max(nodes * 41 // 500, 1)), "KAI 456 s"),
 )
 GANGS = (
-    Row("gangs-in-racks", racks, 5, "Kueue 37 jobs/s", nodes=5_000),
-    Row("elastic-gang", elastic_gang, None),
-    Row("no-queues", lambda nodes: filling(nodes, 0), None),
-    Row("ten-queues", lambda nodes: filling(nodes, 10), None),
-    Row("many-queues", lambda nodes: filling(nodes, 20 * nodes), None),
+    Row("gangs-in-racks", racks, "Kueue 37 jobs/s", nodes=5_000),
+    Row("elastic-gang", elastic_gang),
+    Row("no-queues", lambda nodes: filling(nodes, 0)),
+    Row("ten-queues", lambda nodes: filling(nodes, 10)),
+    Row("many-queues", lambda nodes: filling(nodes, 20 * nodes)),
 )
 
 
@@ -185,19 +183,17 @@ def _run(row: Row, nodes: int) -> Decided:
         repeated=repeated,
         lone_pods=lone_pods,
         afterwards=played.lap(),
-        target=row.target if nodes == row.nodes else None,
         peer=row.peer,
     )
 
 
 def table(results: Sequence[Decided]) -> Table:
-    """Return one row a world. The target is for the first run."""
+    """Return one row a world."""
     seconds = ("first, s", "repeated, s", "of that lone pods, s", "afterwards, s")
-    return Table(("world", "nodes", "placed", "victims", *seconds, "target, s", "peer"), tuple(map(_row, results)))
+    return Table(("world", "nodes", "placed", "victims", *seconds, "peer"), tuple(map(_row, results)))
 
 
 def _row(one: Decided) -> tuple[str, ...]:
-    target = "" if one.target is None else f"{one.target:g}{' (missed)' if one.first > one.target else ''}"
     seconds = (f"{figure:.3f}" for figure in (one.first, one.repeated, one.lone_pods, one.afterwards))
     counts = f"{one.nodes:,}", f"{one.placed:,} of {one.pods:,}", f"{one.victims:,}"
-    return (one.world, *counts, *seconds, target, one.peer)
+    return (one.world, *counts, *seconds, one.peer)

@@ -12,13 +12,11 @@ from collections.abc import Sequence
 import msgspec
 import orjson
 
+from dra_bench.deciding import Deciding
 from dra_bench.fleets import Fleet, fleets, pod_with_claim, wish
 from dra_bench.processes import cost
 from dra_bench.report import Say, Table
 from dra_bench.sweeps import TOO_MANY
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, read
 
 EMPTY = "from pathlib import Path; print(Path('/proc/self/status').read_text())"
@@ -38,7 +36,6 @@ class Memory(msgspec.Struct, frozen=True, kw_only=True):
 
     fleet: str
     nodes: int
-    target: float | None
     empty: float
     peak: Peak
 
@@ -53,7 +50,7 @@ def _measure(number: int, fleet: Fleet, empty: float, say: Say) -> Memory:
     answer = _output(["-m", "dra_bench.memory", str(number)])
     peak = msgspec.json.decode(answer, type=Peak)
     say(f"{fleet.name}: {peak.pods - empty:.0f} MiB")
-    return Memory(fleet=fleet.name, nodes=fleet.nodes, target=fleet.target_mib, empty=empty, peak=peak)
+    return Memory(fleet=fleet.name, nodes=fleet.nodes, empty=empty, peak=peak)
 
 
 def _empty() -> float:
@@ -69,7 +66,7 @@ def _output(arguments: list[str]) -> bytes:
 
 def table(results: Sequence[Memory]) -> Table:
     """Return one row a fleet."""
-    columns = ("cluster", "nodes", "target MiB", "MiB in all", "of that the library", "decided on two pods")
+    columns = ("cluster", "nodes", "MiB in all", "of that the library", "decided on two pods")
     return Table(columns, tuple(map(_row, results)))
 
 
@@ -78,7 +75,6 @@ def _row(one: Memory) -> tuple[str, ...]:
     return (
         one.fleet,
         f"{one.nodes:,}",
-        "" if one.target is None else f"{one.target:.0f}",
         f"{peak.pods - one.empty:.0f}",
         f"{peak.library - one.empty:.0f}",
         f"+{peak.pods - peak.cluster:.0f}",
@@ -88,16 +84,11 @@ def _row(one: Memory) -> tuple[str, ...]:
 def main(number: int) -> None:
     """Print the peaks of this process for one fleet."""
     fleet, library = fleets()[number], _peak()
-    cluster = Cluster()
-    for item in fleet.objects():
-        cluster.apply(_read(orjson.dumps(item)))
+    deciding = Deciding(_read(orjson.dumps(item)) for item in fleet.objects())
     built = _peak()
     for place, many in enumerate((1, TOO_MANY)):
-        claim, pod = (_read(orjson.dumps(item)) for item in pod_with_claim(place, wish(many, fleet.kind)))
-        cluster.apply(claim)
-        cluster.apply(pod)
-        assert isinstance(pod, Pod)
-        schedule(cluster, (pod,))
+        deciding.observe(_read(orjson.dumps(item)) for item in pod_with_claim(place, wish(many, fleet.kind)))
+        deciding.decide()
     sys.stdout.buffer.write(msgspec.json.encode(Peak(library=library, cluster=built, pods=_peak())))
 
 

@@ -22,7 +22,6 @@ SIZES = (1_000, 5_000, 20_000)
 TYPES = 400
 RUNS = 3
 LIMIT_SECONDS = 300
-TARGET = 1_000.0
 GPU = "gpu.example.com"
 NIC = "nic.example.com"
 DEVICES: tuple[tuple[tuple[str, int], ...], ...] = ((), ((GPU, 8),), ((GPU, 8), (NIC, 16)), ((GPU, 4),))
@@ -148,7 +147,7 @@ def _claim(pod: str, number: int) -> Json:
 
 def table(results: Sequence[Planned]) -> Table:
     """Return one row a size."""
-    columns = ("pods", "nominated", "NodeClaims", "pods per CPU second", "target", "peak MiB")
+    columns = ("pods", "nominated", "NodeClaims", "pods per CPU second", "peak MiB")
     return Table(columns, tuple(map(_row, results)))
 
 
@@ -158,7 +157,6 @@ def _row(one: Planned) -> tuple[str, ...]:
         f"{one.nominated:,}",
         f"{one.node_claims:,}",
         f"{one.pods_per_cpu_second:,.0f}",
-        f"{TARGET:,.0f}",
         f"{one.peak_mib:,.0f}",
     )
 

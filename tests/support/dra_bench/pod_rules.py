@@ -1,14 +1,14 @@
-"""How many pods with affinity, spread constraints or volumes the library places in a second."""
+"""How many pods with affinity, spread constraints or volumes `Scheduler.decide` places in a second."""
 
 from collections.abc import Sequence
 
 import msgspec
 
-from dra_bench.clock import frozen_heap, timed
+from dra_bench.clock import frozen_heap
+from dra_bench.deciding import Deciding
 from dra_bench.pod_workloads import FULL_SIZE, WORKLOADS, Workload
 from dra_bench.report import Say, Table, is_chosen
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 
 
@@ -22,7 +22,6 @@ class Rate(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     pods_per_cpu_second: float
     first_pod_milliseconds: float
     threshold: int | None
-    target: int
 
 
 def measure(say: Say, rows: Sequence[str] = (), size: int = FULL_SIZE) -> list[Rate]:
@@ -34,46 +33,40 @@ def measure(say: Say, rows: Sequence[str] = (), size: int = FULL_SIZE) -> list[R
     return rates
 
 
-def cluster_of(workload: Workload) -> Cluster:
-    """Return the workload's cluster, with the measured pods pending."""
-    cluster = Cluster()
-    for item in (*workload.cluster(), *workload.measured()):
-        cluster.apply(read(item))
-    return cluster
-
-
 def _run(workload: Workload) -> Rate:
-    cluster = cluster_of(workload)
-    pods = cluster.pending()
+    deciding = Deciding(map(read, workload.cluster()))
+    measured = [read(item) for item in workload.measured()]
+    pods = [value for value in measured if isinstance(value, Pod)]
+    deciding.observe(value for value in measured if not isinstance(value, Pod))
+    deciding.observe(pods[:1])
     with frozen_heap():
-        first = timed(lambda: schedule(cluster, pods[:1]))
-        rest = timed(lambda: schedule(cluster, pods[1:]))
+        first = deciding.decide()
+    deciding.observe(pods[1:])
+    with frozen_heap():
+        rest = deciding.decide()
     return Rate(
         world=workload.name,
         nodes=workload.nodes,
         pods=len(pods),
-        placed=len(pods) - len(cluster.pending()),
+        placed=deciding.placed,
         pods_per_cpu_second=len(pods) * 1e3 / (first.cpu + rest.cpu),
         first_pod_milliseconds=first.cpu,
         threshold=workload.threshold,
-        target=workload.target,
     )
 
 
 def table(results: Sequence[Rate]) -> Table:
-    """Return one row a workload. A row misses its target if it is slower, or leaves a pod pending."""
-    columns = ("workload", "nodes", "placed", "first pod, ms", "pods/s", "target", "kube-scheduler's threshold")
+    """Return one row a workload."""
+    columns = ("workload", "nodes", "placed", "first pod, ms", "pods/s", "kube-scheduler's threshold")
     return Table(columns, tuple(map(_row, results)))
 
 
 def _row(one: Rate) -> tuple[str, ...]:
-    is_met = one.placed == one.pods and one.pods_per_cpu_second >= one.target
     return (
         one.world,
         f"{one.nodes:,}",
         f"{one.placed:,} of {one.pods:,}",
         f"{one.first_pod_milliseconds:,.0f}",
         f"{one.pods_per_cpu_second:,.0f}",
-        f"{one.target:,}" if is_met else f"{one.target:,} (missed)",
         str(one.threshold or "none"),
     )

@@ -97,12 +97,11 @@ def _service(_nodes: Iterable[str]) -> Iterator[Json]:
 
 
 class Workload(msgspec.Struct, frozen=True):
-    """Pods to place beside pods that run, one on a node. `threshold` (kube-scheduler's) and `target` are pods/s."""
+    """Pods to place beside pods that run, one on a node. `threshold` (kube-scheduler's) is in pods/s."""
 
     name: str
     threshold: int | None
     template: PodTemplate
-    target: int = 2_000
     nodes: int = FULL_SIZE
     zones: int = 1
     pods: int = 5_000
@@ -169,9 +168,7 @@ WORKLOADS = (
     Workload("spread-hard", 460, _spread("DoNotSchedule"), zones=3, running_template=PLAIN),
     Workload("spread-soft", 340, _spread("ScheduleAnyway"), zones=3, running_template=PLAIN),
     Workload("spread-default", 160, _pods(APP), zones=3, pods=50_000, running_template=PLAIN, extras=_service),
-    Workload("volumes-bound", 100, _bound_volume, target=1_000, extras=_storage),
-    Workload(
-        "volumes-unbound", None, _unbound_volume, target=1_000, zones=3, running_template=_bound_volume, extras=_storage
-    ),
-    Workload("plain", 680, PLAIN, target=5_000, running=1_000, pods=10_000),
+    Workload("volumes-bound", 100, _bound_volume, extras=_storage),
+    Workload("volumes-unbound", None, _unbound_volume, zones=3, running_template=_bound_volume, extras=_storage),
+    Workload("plain", 680, PLAIN, running=1_000, pods=10_000),
 )

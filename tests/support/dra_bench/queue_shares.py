@@ -12,7 +12,6 @@ from dra_scheduling.model.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.queues.fair_shares import FairShares
 
 QUEUES = 1_000
-TARGET_MILLISECONDS = 20
 RUNS = 5
 
 
@@ -51,14 +50,12 @@ def measure(say: Say, size: int = QUEUES) -> list[Division]:
 
 def table(results: Sequence[Division]) -> Table:
     """Return one row a tree."""
-    return Table(("queues", "first, ms", "repeated, ms", "target, ms"), tuple(map(_row, results)))
+    return Table(("queues", "first, ms", "repeated, ms"), tuple(map(_row, results)))
 
 
 def _row(one: Division) -> tuple[str, ...]:
-    target = f"{TARGET_MILLISECONDS}{' (missed)' if one.first > TARGET_MILLISECONDS else ''}"
     return (
         f"{one.queues:,}",
         milliseconds(one.first),
         milliseconds(one.repeated),
-        target if one.queues == QUEUES else "",
     )

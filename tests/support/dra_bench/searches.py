@@ -28,7 +28,6 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
 
     world: str
     is_solvable: bool
-    target: float | None
     ours: Took
     steps: int
     theirs: Theirs | None
@@ -51,7 +50,6 @@ def _measure(world: World, program: Kubernetes | None, say: Say) -> Search:
     return Search(
         world=world.name,
         is_solvable=isinstance(result, Allocated),
-        target=world.target,
         ours=ours,
         steps=result.steps,
         theirs=upstream.ask_about(program, world.slices, world.specs, CLASSES.values(), [PLACE]),
@@ -77,7 +75,7 @@ def _parsed(specs: Sequence[ResourceClaimSpec]) -> list[ParsedClaim]:
 
 def table(results: Sequence[Search]) -> Table:
     """Return one row a world."""
-    columns = ("world", "solvable", "target ms", "ours ms", "CPU ms", "steps", *upstream.COLUMNS)
+    columns = ("world", "solvable", "ours ms", "CPU ms", "steps", *upstream.COLUMNS)
     return Table(columns, tuple(map(_row, results)))
 
 
@@ -85,7 +83,6 @@ def _row(one: Search) -> tuple[str, ...]:
     return (
         one.world,
         "yes" if one.is_solvable else "no",
-        "" if one.target is None else f"{one.target:.0f}",
         milliseconds(one.ours.wall),
         milliseconds(one.ours.cpu),
         str(one.steps),

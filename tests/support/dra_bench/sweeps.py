@@ -1,4 +1,4 @@
-"""One pod over thousands of nodes, by the library's whole cycle, and what a changed slice costs the pod after it."""
+"""One pod over thousands of nodes, by `Scheduler.decide`, and what a changed slice costs the pod after it."""
 
 import gc
 from collections.abc import Iterator, Sequence
@@ -8,20 +8,17 @@ import msgspec
 
 from dra_bench import upstream, world
 from dra_bench.clock import Took, middle, milliseconds, timed
+from dra_bench.deciding import Deciding
 from dra_bench.fleets import GPUS, Fleet, fleets, nothing, pod_with_claim, wish
 from dra_bench.report import Say, Table
 from dra_bench.upstream import Theirs
 from dra_bench.world import DRIVER, Json
 from dra_oracle.kubernetes import Kubernetes
 from dra_oracle.world import World
-from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.devices import NodePlace
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, read
 
 RUNS = 5
-EVENT_TARGET = 5.0
 TOO_MANY = GPUS + 1
 NEW_COUNTS = (2, 3, 4)
 
@@ -37,7 +34,6 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
 
     fleet: str
     nodes: int
-    target: float
     first: Took
     anew: Took
     counts: Took
@@ -51,14 +47,12 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
 class Scene:
     """A cluster that pods are put to, one after the other."""
 
-    __slots__ = ("_cluster", "_fleet", "_numbers")
+    __slots__ = ("_deciding", "_fleet", "_numbers")
 
     def __init__(self, fleet: Fleet) -> None:
-        self._cluster = Cluster()
+        self._deciding = Deciding(map(read, fleet.objects()))
         self._fleet = fleet
         self._numbers = count()
-        for item in fleet.objects():
-            self._cluster.apply(read(item))
         # What the operator does after it has listed everything.
         gc.collect()
         gc.freeze()
@@ -79,7 +73,6 @@ class Scene:
         return Sweep(
             fleet=fleet.name,
             nodes=fleet.nodes,
-            target=fleet.target_ms,
             first=first,
             anew=anew,
             counts=counts,
@@ -92,16 +85,14 @@ class Scene:
 
     def _schedule(self, spec: Json, cpu: str = "100m", after: KubernetesObject | None = None) -> Took:
         claim, pod = (read(item) for item in pod_with_claim(next(self._numbers), spec, cpu))
-        assert isinstance(pod, Pod)
-        self._cluster.apply(claim)
-        self._cluster.apply(pod)
-
-        def act() -> None:
-            if after is not None:
-                self._cluster.apply(after)
-            schedule(self._cluster, (pod,))
-
-        return timed(act)
+        event = timed(lambda: self._deciding.observe(() if after is None else (after,)))
+        self._deciding.observe((claim, pod))
+        placed = self._deciding.placed
+        took = self._deciding.decide()
+        if self._deciding.placed == placed:
+            # Or it would get another turn after each event.
+            self._deciding.remove(pod)
+        return event + took
 
     def _changes(self) -> Iterator[KubernetesObject]:
         """Yield slices that lose a device, each of another node."""
@@ -150,12 +141,10 @@ def table(results: Sequence[Sweep]) -> Table:
         "nodes",
         "first pod",
         "new selector",
-        "target ms",
         "new number of devices",
         "pod that fits",
         "pod that fits nowhere",
         "like the last pod",
-        "target ms",
         "slice event, more",
         *upstream.COLUMNS,
     )
@@ -168,12 +157,10 @@ def _row(one: Sweep) -> tuple[str, ...]:
         f"{one.nodes:,}",
         _both(one.first),
         _both(one.anew),
-        f"{one.target:.0f}",
         _both(one.counts),
         _both(one.other),
         _both(one.nowhere),
         _both(one.same),
-        f"{EVENT_TARGET:.0f}",
         _both(one.event),
         *upstream.cells(one.theirs, one.other),
     )

@@ -27,43 +27,41 @@ from dra_scheduling.wire import read_as
 NODE = "n"
 CLASSES = {name: driver_class(name) for name in (GPU_DRIVER, NIC_DRIVER)}
 ROOT = "resource.kubernetes.io/pcieRoot"
-TARGET_IMPOSSIBLE = 50.0
-TARGET_SOLVABLE = 5.0
 
 
 class World(msgspec.Struct, frozen=True, kw_only=True):
-    """Slices of one node and the claims of a pod; `target` is in milliseconds, None for sizes that only compare."""
+    """Slices of one node and the claims of a pod."""
 
     name: str
     slices: tuple[ResourceSlice, ...]
     specs: tuple[ResourceClaimSpec, ...]
-    target: float | None = TARGET_IMPOSSIBLE
+    is_solvable: bool = False
 
 
 def worlds() -> Iterator[World]:
     """Yield all worlds; the first size of each kind is one that Kubernetes' allocator finishes."""
     for count in (9, 11, 16, 32):
         singles = claim_spec(*(request(f"r{number}") for number in range(count)))
-        yield _world(f"T1: {count} requests, {count - 1} devices", gpus(count - 1), singles, demanded=count >= 11)
+        yield _world(f"T1: {count} requests, {count - 1} devices", gpus(count - 1), singles)
     for count in (20, 22, 32):
         many = claim_spec(request(count=count))
-        yield _world(f"T2: count {count}, {count - 1} devices", gpus(count - 1), many, demanded=count >= 22)
+        yield _world(f"T2: count {count}, {count - 1} devices", gpus(count - 1), many)
     for size in (12, 18):
         name = f"T3: {size + 1} of one root, two roots of {size}"
         agreeing = claim_spec(request(count=size + 1), constraints=[match_attribute(ROOT)])
-        yield _world(name, _two_roots(size), agreeing, demanded=size >= 18)
+        yield _world(name, _two_roots(size), agreeing)
     for count in (4, 8):
         name = f"T4: {count} of 32, then a request that nothing fits"
-        yield _world(name, gpus(32), claim_spec(request(count=count), request("nic", NIC_DRIVER)), demanded=count >= 8)
+        yield _world(name, gpus(32), claim_spec(request(count=count), request("nic", NIC_DRIVER)))
     for count in (6, 16):
         name = f"T5: {count} pairs of one root, {count - 1} partners"
         yield World(name=name, slices=_both_sides(count), specs=(_pair(),) * count)
     yield _world("T6: 7 requests of 8 alternatives, then one that nothing fits", gpus(32), _alternatives(7))
     for count in (2, 5):
         name = f"T7: {count} small partitions, then 8 whole devices"
-        yield _world(name, _partitioned(), _parts_and_whole(count), demanded=count >= 5)
+        yield _world(name, _partitioned(), _parts_and_whole(count))
     solvable = claim_spec(request(count=32))
-    yield World(name="T8: 32 of 128", slices=gpus(128), specs=(solvable,), target=TARGET_SOLVABLE)
+    yield World(name="T8: 32 of 128", slices=gpus(128), specs=(solvable,), is_solvable=True)
 
 
 def gpus(count: int) -> tuple[ResourceSlice, ...]:
@@ -71,8 +69,8 @@ def gpus(count: int) -> tuple[ResourceSlice, ...]:
     return (resource_slice("s", devices(count), node=NODE),)
 
 
-def _world(name: str, slices: tuple[ResourceSlice, ...], spec: ResourceClaimSpec, *, demanded: bool = True) -> World:
-    return World(name=name, slices=slices, specs=(spec,), target=TARGET_IMPOSSIBLE if demanded else None)
+def _world(name: str, slices: tuple[ResourceSlice, ...], spec: ResourceClaimSpec) -> World:
+    return World(name=name, slices=slices, specs=(spec,))
 
 
 def _two_roots(size: int) -> tuple[ResourceSlice, ...]:

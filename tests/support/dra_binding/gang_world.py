@@ -9,14 +9,14 @@ from msgspec.structs import replace
 from dra_binder.barrier import Barriers
 from dra_binder.binder import Binder, Unfinished
 from dra_binder.turns import Turns
-from dra_binding.faults import Crash
-from dra_binding.server import InMemoryClock
 from dra_binding.world import LOG, NODE, World, allocation, bind_request, special
 from dra_builders.values import claim, pod, request
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_scheduling.model.bindrequests import BindGang, BindRequest, Victim
 from dra_scheduling.model.pods import Pod
+from dra_simulator.testing.faults import Crash
+from dra_simulator.testing.server import InMemoryClock
 
 LONGEST_RUN = 3600.0
 

@@ -7,10 +7,6 @@ from dra_binder.allocations import devices_of
 from dra_binder.binder import Binder, Ending
 from dra_binder.settings import BinderSettings
 from dra_binder.sweep import sweep
-from dra_binding.fake_ports import InMemoryReport, in_memory_ports
-from dra_binding.fake_view import InMemoryView
-from dra_binding.faults import Crash, FaultRule
-from dra_binding.server import InMemoryServer
 from dra_builders.values import claim, node, on_node, pod, request, reserved_for, templated_pod
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.bindrequests import (
@@ -30,6 +26,10 @@ from dra_scheduling.model.claims import (
 )
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, PodExtendedResourceClaimStatus
+from dra_simulator.testing.fake_ports import InMemoryReport, in_memory_ports
+from dra_simulator.testing.fake_view import InMemoryView
+from dra_simulator.testing.faults import Crash, FaultRule
+from dra_simulator.testing.server import InMemoryServer
 
 NAMESPACE = "default"
 DRIVER = "gpu.example.com"

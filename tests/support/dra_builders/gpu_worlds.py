@@ -120,10 +120,10 @@ def _fields(name: str, said: Json, now: float) -> Json:
         start = time_of(now - said.get("started", 1000))
         found["status"] = {"phase": said.get("phase", "Running"), "startTime": start, **READY}
     if said.get("moves"):
-        # A kind that has no controller on a real server.
+        # A kind whose pods come back, and whose controller the test servers do not run.
         first = str(said.get("replaces", name))
-        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": first, "uid": f"owner-{first}", "controller": True}
-        found["metadata"] = {"ownerReferences": [owner]}
+        owner = {"apiVersion": "v1", "kind": "ReplicationController", "name": first, "uid": f"owner-{first}"}
+        found["metadata"] = {"ownerReferences": [owner | {"controller": True}]}
     if "grace" in said:
         found["spec"] = {"terminationGracePeriodSeconds": said["grace"]}
     if "in" in said:

@@ -1,6 +1,6 @@
 """What is known of allocators and planners, by number, and which case or test shows it.
 
-`python -m dra_cases.behaviours` prints `docs/behaviours.md`; with numbers behind it, where each of them is shown.
+`python -m dra_cases.behaviours` prints `tests/scheduling/behaviours.md`; given numbers, where each is shown.
 """
 
 import re
@@ -14,7 +14,7 @@ import yaml
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "scheduling"
 FILE = FOLDER / "behaviours.yaml"
-PAGE = ROOT.parent / "docs" / "behaviours.md"
+PAGE = ROOT / "scheduling" / "behaviours.md"
 TEST = re.compile(r"^(?:async )?def (test_\w+)", re.MULTILINE)
 
 
@@ -143,8 +143,7 @@ Themes begin with these numbers:
 {parts}
 
 A number that is decided otherwise may be shown as well: then the case shows what happens here. The rules themselves,
-and all differences from Kubernetes and Karpenter, are in [allocator.md](allocator.md) and, for nodes to come, in
-[node-provisioning.md](node-provisioning.md).
+and all differences from Kubernetes and Karpenter, are in [the manual](../../docs/reference/differences.md).
 
 ## Decided otherwise
 

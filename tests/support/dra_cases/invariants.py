@@ -7,7 +7,7 @@ from typing import TypeVar
 from dra_builders.shorthand import Json
 from dra_builders.worlds import node
 from dra_cases.gpu_clusters import cluster_with
-from dra_cases.recount import assert_charges
+from dra_cases.recount import assert_charges, without_holds
 from dra_cases.trials import state_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
@@ -54,15 +54,15 @@ def assert_consistent(cluster: Cluster, objects: Collection[KubernetesObject]) -
     fresh = Cluster(gpu=cluster.charges.gpu)
     for value in objects:
         fresh.apply(value)
-    lived, rebuilt = accounts(cluster), accounts(fresh)
+    with without_holds(cluster), without_holds(fresh):
+        lived, rebuilt = accounts(cluster), accounts(fresh)
     assert lived == rebuilt, {key: (one, rebuilt[key]) for key, one in lived.items() if one != rebuilt[key]}
 
 
 def accounts(cluster: Cluster) -> Json:
     """Return who holds which devices, room, promises and charges."""
     placements = cluster.placements
-    # The place of a moved pod is held by the loop, not by objects.
-    held = [one for source, one in cluster.ledger.held.items() if source.kind != "move"]
+    held = cluster.ledger.held.values()
     return {
         "devices": {(one.holder, device) for one in held for device in one.everything},
         "room": {

@@ -21,7 +21,7 @@ def nano(units: Units) -> Amounts:
     return {name: round(amount * NANO_PER_UNIT) for name, amount in named.items()}
 
 
-def queue(path: str, quota: float = 0, weight: float = 1, limit: float = -1, **spec: Any) -> Queue:  # noqa: ANN401  fields of the spec
+def queue(path: str, quota: float = 0, weight: float = 1, limit: float = -1, **spec: Any) -> Queue:
     """The queue `NAME` or `PARENT/NAME`, with these terms for GPUs."""
     parent, _, name = path.rpartition("/")
     spec.setdefault("resources", QueueResources(gpu=QueueResource(quota, limit, weight)))

@@ -5,6 +5,7 @@ It shares no code with `dra_scheduling.charges`. Call `assert_charges` in any te
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from fractions import Fraction
 
 from dra_scheduling.cluster import Cluster
@@ -20,13 +21,27 @@ Item = tuple[str, str, Fraction]
 """A queue, a resource and an amount."""
 
 
+@contextmanager
+def without_holds(cluster: Cluster) -> Iterator[None]:
+    """Let no place be held within the block. The loop holds them, not pods and claims."""
+    places = [one for one in cluster.holds if one.pod is not None]
+    with cluster.statement() if places and not cluster.journal.is_open else nullcontext():
+        cluster.holds.lift(places)
+        yield
+        cluster.holds.put(*places)
+
+
 def assert_charges(cluster: Cluster) -> None:
     """Fail unless every queue is charged what it and its descendants hold.
 
     The objects do not say whose a claim is after its last pod. Any queue may be charged for that, as leaving.
     """
-    if not cluster.queues:
-        return
+    if cluster.queues:
+        with without_holds(cluster):
+            _assert_charges(cluster)
+
+
+def _assert_charges(cluster: Cluster) -> None:
     recount, charges = _Recount(cluster), cluster.charges
     held: dict[tuple[str, str], int] = defaultdict(int)
     for queue, resource, amount in recount.items():

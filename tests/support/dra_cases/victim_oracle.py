@@ -5,7 +5,7 @@ Room, charges and rights follow the documentation and share no code with the sch
 
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from itertools import combinations, combinations_with_replacement
+from itertools import combinations, combinations_with_replacement, pairwise
 from random import Random
 
 from dra_builders.shorthand import Json
@@ -157,7 +157,20 @@ class VictimOracle:
             own, other = next(pair for pair in zip(own_path, cluster.path(queue), strict=False) if pair[0] != pair[1])
             if not self._may_reclaim(own, self._held(own, preempted) + self._demand, other, gone & self._below[other]):
                 return False
+            if self._pays_for_sibling(queue, other, gone):
+                return False
         return gone == preempted or self._held(OWN, preempted) + self._demand <= self._shares[OWN]
+
+    def _pays_for_sibling(self, queue: str, payer: str, gone: Pods) -> bool:
+        """Whether a queue below the payer loses pods within a quota that its parent's quota covers."""
+        path, quotas = self._cluster.path(queue), self._cluster.quotas
+        for parent, child in pairwise(path[path.index(payer) :]):
+            if sum(self._quota(one) for one in quotas if quotas[one]["parent"] == parent) > self._quota(parent):
+                return False
+            lost = gone & self._below[child]
+            if self._held(child, lost) + max(map(self._freed, self._jobs(lost))) <= self._quota(child):
+                return True
+        return False
 
     def _may_reclaim(self, own: str, wanted: int, other: str, gone: Pods) -> bool:
         *earlier, last = sizes = sorted(map(self._freed, self._jobs(gone)))

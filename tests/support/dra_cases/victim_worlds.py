@@ -21,6 +21,7 @@ from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSett
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claim_releases import ClaimRelease
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference, ResourceClaimStatus
+from dra_scheduling.model.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject
@@ -40,6 +41,8 @@ class VictimWorld(SilentReporter):
         self.victims: list[str] = []
         self.releases: list[ClaimRelease] = []
         self.says: dict[str, str] = {}
+        self.stranded: list[str] = []
+        self.notices: list[str] = []
         self.put(*objects)
         self.scheduler.observe(LeadershipChanged(is_leading=True), NOW)
 
@@ -83,6 +86,11 @@ class VictimWorld(SilentReporter):
             self.victims += [one.name for one in decisions.victims]
             self.releases += [each for one in decisions.releases for each in one.claims]
             self.says |= {one.pod.metadata.name: one.message for one in decisions.conditions}
+            self.stranded += [pod.metadata.name for gang in decisions.stale for pod in gang.pods]
+            self.notices += [f"{one.reason}: {one.message}" for one in decisions.notices]
+            self.put(*decisions.eviction_records)
+            for key in decisions.expired_records:
+                self.remove(EvictionRecord, key.name)
             for one in decisions.withdrawn_promises:
                 self.remove(BindRequest, one.pod.metadata.name)
             for group in (*decisions.promises, *decisions.bind_groups):

@@ -15,15 +15,27 @@ import yaml
 
 from dra_cluster.proxy import Proxy
 from dra_controlplane.client import Json
+from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.kubeconfig import write_for_token
 from dra_controlplane.process import guarded
-from dra_controlplane.server import ControlPlane, free_port
+from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.kinds import REGISTRY
 
 BY_PROGRAM = (sys.executable, "-m", "dra_operator")
 BY_KOPF = (sys.executable, "-m", "kopf", "run", "-m", "dra_operator", "--all-namespaces", "--standalone")
+# The same program, which looks what the cluster serves every few seconds instead of every minute.
+LOOKING_OFTEN = (
+    sys.executable,
+    "-c",
+    """
+from dra_operator.__main__ import main
+from dra_operator.watch import upgrades
+upgrades.PERIOD_SECONDS = 3.0
+raise SystemExit(main())
+""",
+)
 DEFAULT_ROLES = "scheduler,binder,nodeclaims,podgroups"
 READY_SECONDS = 90.0
 ENDS_SECONDS = 90.0

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Self
+from typing import Any, Self
 
 import aiohttp
 from aiohttp import web
@@ -19,7 +19,9 @@ from dra_cluster.faults import Action, Match, Rule, reset
 from dra_controlplane.certificates import Authority
 
 START_SECONDS = 60.0
-CLOSE_SECONDS = 0.25
+# Nothing tells when a client has gone. There are a hundred watches, so looking often would starve the requests.
+LOOK_SECONDS = 2.0
+BACKLOG = 1024
 DROPPED = frozenset({"connection", "transfer-encoding", "content-length", "keep-alive", "host", "date"})
 GONE = {"type": "ERROR", "object": {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 410}}
 
@@ -41,7 +43,19 @@ class Stream:
     def __init__(self, path: str) -> None:
         self.path = path
         self.is_frozen = False
+        self._gone: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.is_gone = False
+
+    def end(self) -> None:
+        """Lets the client be told that its version is too old; from any thread."""
+        if not self.is_gone:
+            self.is_gone = True
+            self._gone.get_loop().call_soon_threadsafe(self._gone.set_result, None)
+
+    async def wait(self, reading: asyncio.Future[bytes]) -> None:
+        """Returns when there is something to pass on, when the watch is to end, or after a while."""
+        awaited: list[asyncio.Future[Any]] = [self._gone] if self.is_frozen else [self._gone, reading]
+        await asyncio.wait(awaited, timeout=LOOK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
 
 
 class Proxy:
@@ -106,11 +120,17 @@ class Proxy:
 
     def freeze_watches(self, path: str = "") -> int:
         """Leaves watches open and silent, as a firewall that forgot them would; returns how many. New ones work."""
-        return self._mark("is_frozen", path)
+        chosen = self._watches(path)
+        for stream in chosen:
+            stream.is_frozen = True
+        return len(chosen)
 
     def end_watches(self, path: str = "") -> int:
         """Tells watches that their version is too old and ends them; returns how many."""
-        return self._mark("is_gone", path)
+        chosen = self._watches(path)
+        for stream in chosen:
+            stream.end()
+        return len(chosen)
 
     @contextmanager
     def silenced(self, path: str) -> Iterator[None]:
@@ -122,11 +142,8 @@ class Proxy:
             finally:
                 self.end_watches(path)
 
-    def _mark(self, attribute: str, path: str) -> int:
-        chosen = [stream for stream in list(self._streams) if path in stream.path]
-        for stream in chosen:
-            setattr(stream, attribute, True)
-        return len(chosen)
+    def _watches(self, path: str) -> list[Stream]:
+        return [stream for stream in list(self._streams) if path in stream.path]
 
     async def _serve(self) -> None:
         connector = aiohttp.TCPConnector(limit=0, ssl=self._trust)
@@ -136,14 +153,13 @@ class Proxy:
             self._session = session
             runner = web.ServerRunner(web.Server(self._handle), handle_signals=False, shutdown_timeout=0.1)
             await runner.setup()
-            site = web.TCPSite(runner, "127.0.0.1", 0, ssl_context=self._identity)
+            site = web.TCPSite(runner, "127.0.0.1", 0, ssl_context=self._identity, backlog=BACKLOG)
             await site.start()
             self._port = runner.addresses[0][1]
             self._started.set()
             await self._over.wait()
             await runner.cleanup()
-        # Encrypted connections take a moment to close.
-        await asyncio.sleep(CLOSE_SECONDS)
+        await _end_the_rest()
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         path = str(request.rel_url)
@@ -202,9 +218,8 @@ class _Passage:
         response = web.StreamResponse(status=200, headers={"Content-Type": "application/json"})
         response.enable_chunked_encoding()
         await response.prepare(self.request)
-        # Nothing tells when a client has gone.
         while self.request.transport is not None and not self.request.transport.is_closing():  # noqa: ASYNC110
-            await asyncio.sleep(0.1)
+            await asyncio.sleep(LOOK_SECONDS)
         return response
 
     async def stream(self, stream: Stream) -> web.StreamResponse:
@@ -225,11 +240,8 @@ class _Passage:
                 if stream.is_gone:
                     await response.write(json.dumps(GONE, separators=(",", ":")).encode() + b"\n")
                     return
-                if stream.is_frozen:
-                    await asyncio.sleep(0.05)
-                    continue
-                done, _ = await asyncio.wait([reading], timeout=0.1)
-                if not done or stream.is_frozen:
+                if stream.is_frozen or not reading.done():
+                    await stream.wait(reading)
                     continue
                 chunk = reading.result()
                 if not chunk:
@@ -242,6 +254,24 @@ class _Passage:
     def _ask(self) -> "aiohttp.client._RequestContextManager":
         headers = {key: value for key, value in self.request.headers.items() if key.lower() not in DROPPED}
         return self._session.request(self.request.method, self._url, headers=headers, data=self.body or None)
+
+
+async def _end_the_rest() -> None:
+    """Ends the other tasks of the loop and breaks its connections, without waiting for any peer.
+
+    aiohttp forgets a handler whose client has gone, and a connection that it has begun to close, which with TLS stays
+    open until the peer answers.
+    """
+    tasks = asyncio.all_tasks() - {asyncio.current_task()}
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
+    # Nothing public lists the transports below TLS.
+    transports = vars(asyncio.get_running_loop())["_transports"]
+    while left := [one for one in transports.values() if one.get_extra_info("socket").fileno() >= 0]:
+        for transport in left:
+            transport.abort()
+        await asyncio.sleep(0)
 
 
 def _kept(headers: Mapping[str, str]) -> dict[str, str]:

@@ -7,7 +7,7 @@ from dra_builders import manifests
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, EVENTS, PODS, VOLUME_CLAIMS, VOLUMES, Mirror
 from dra_cluster.witness import SPECIAL, exclusive_devices, named_special_claim, phase_of
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
-from dra_controlplane.waiting import PATIENCE
+from dra_controlplane.waiting import PATIENCE, wait_until
 
 NODES = "v1/nodes"
 SLICES = "resource.k8s.io/v1/resourceslices"
@@ -22,6 +22,7 @@ OF_CLUSTER = {
     "PriorityClass": "scheduling.k8s.io/v1/priorityclasses",
     "Queue": "scheduling.run.ai/v2/queues",
     "QueueUsage": "dra-scheduler.dev/v1alpha1/queueusages",
+    "HoldSet": "dra-scheduler.dev/v1alpha1/holdsets",
     "Topology": "kai.scheduler/v1alpha1/topologies",
     "RuntimeClass": "node.k8s.io/v1/runtimeclasses",
     "PersistentVolume": VOLUMES,
@@ -70,7 +71,21 @@ class World:
             self._of_cluster[OF_CLUSTER[body["kind"]], body["metadata"]["name"]] = None
         elif body["kind"] in REMOVED_FIRST:
             self._removed_first.append((REMOVED_FIRST[body["kind"]], body["metadata"]["name"]))
-        return self.api.create(body, namespace=self.namespace)
+        created = self.api.create(body, namespace=self.namespace)
+        if body["kind"] == "PriorityClass":
+            wait_until(lambda: self._is_admitted(created), "admission to know the PriorityClass")
+        return created
+
+    def _is_admitted(self, priority_class: Json) -> bool:
+        """Whether a pod gets this priority: admission reads the classes from a cache, and only from there."""
+        pod = manifests.pod("probe", priorityClassName=priority_class["metadata"]["name"])
+        try:
+            admitted = self.api.request("POST", f"{path_of(PODS, namespace='kube-system')}?dryRun=All", pod)
+        except ApiError as error:
+            if "no PriorityClass" not in error.message:
+                raise
+            return False
+        return bool(admitted["spec"]["priority"] == priority_class["value"])
 
     def ensure(self, body: Json) -> None:
         """Creates an object unless there is one of that name."""

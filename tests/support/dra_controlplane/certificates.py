@@ -36,6 +36,8 @@ class Authority:
         self._name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "dra-control-plane")])
         builder = _builder(self._name, self._key).issuer_name(self._name)
         builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
+        # The same authority as a plain `openssl req -x509` makes it.
+        (folder / "ca-without-key-usage.crt").write_bytes(_pem(builder.sign(self._key, hashes.SHA256())))
         builder = builder.add_extension(SIGNS_ONLY, critical=True)
         self.certificate = folder / "ca.crt"
         self.certificate.write_bytes(_pem(builder.sign(self._key, hashes.SHA256())))

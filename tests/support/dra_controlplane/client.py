@@ -9,6 +9,7 @@ import select
 import ssl
 import tempfile
 import threading
+import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Self
@@ -18,6 +19,9 @@ import orjson
 import yaml
 
 Json = dict[str, Any]
+COLD_CACHE = b"storage is (re)initializing"
+"""The server answers so, with 429, to the first reads of a new kind."""
+COLD_CACHE_SECONDS = 30.0
 
 MERGE_PATCH = "application/merge-patch+json"
 STRATEGIC_PATCH = "application/strategic-merge-patch+json"
@@ -94,15 +98,21 @@ class ApiClient:
             OSError, http.client.HTTPException: there was no answer; the write may have happened.
         """
         payload = body if body is None or isinstance(body, bytes) else orjson.dumps(body)
-        connection = self._connection()
-        try:
-            connection.request(method, path, payload, {**self._headers, "Accept": accept, "Content-Type": content_type})
-            response = connection.getresponse()
-            content = response.read()
-        except BaseException:
-            connection.close()
-            raise
-        return _decoded(f"{method} {path}", response.status, content)
+        headers = {**self._headers, "Accept": accept, "Content-Type": content_type}
+        deadline = time.monotonic() + COLD_CACHE_SECONDS
+        while True:
+            connection = self._connection()
+            try:
+                connection.request(method, path, payload, headers)
+                response = connection.getresponse()
+                content = response.read()
+            except BaseException:
+                connection.close()
+                raise
+            is_cold = response.status == http.client.TOO_MANY_REQUESTS and COLD_CACHE in content
+            if not is_cold or time.monotonic() > deadline:
+                return _decoded(f"{method} {path}", response.status, content)
+            time.sleep(0.1)
 
     def get(self, resource: str, name: str, *, namespace: str | None = None, subresource: str = "") -> Json:
         """One object."""

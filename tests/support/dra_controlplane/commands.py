@@ -30,7 +30,12 @@ class Profile:
 
 WITHOUT_KUBELETS = Profile(
     controllers=CONTROLLERS,
-    apiserver_flags=("--authorization-mode=RBAC", f"--disable-admission-plugins={ADMISSION_OFF}"),
+    apiserver_flags=(
+        "--authorization-mode=RBAC",
+        # Some distributions have it on. With it, every test checks the rights that its owner references need.
+        "--enable-admission-plugins=OwnerReferencesPermissionEnforcement",
+        f"--disable-admission-plugins={ADMISSION_OFF}",
+    ),
 )
 WITH_KUBELETS = Profile(
     controllers=f"{CONTROLLERS},disruption-controller,root-ca-certificate-publisher-controller",

@@ -1,12 +1,13 @@
 """What an administrator applies before the operator starts, exactly as it is shipped."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
 
 import yaml
 
-from dra_controlplane.client import ApiClient, Json
+from dra_controlplane.client import ApiClient, ApiError, Json
 from dra_controlplane.waiting import wait_until
 
 ROOT = Path(__file__).parents[3]
@@ -32,13 +33,20 @@ def install(api: ApiClient, folder: Path) -> None:
     apply_rights(api, folder)
 
 
-def apply_crds(api: ApiClient) -> tuple[str, ...]:
-    """Apply every CRD and return their names, once the server serves them."""
-    definitions = [document for path in sorted(CRDS.glob("*.yaml")) for document in _documents(path)]
+def apply_crds(api: ApiClient, files: Iterable[Path] | None = None) -> tuple[str, ...]:
+    """Apply the CRDs in some files, by default ours, and return their names, once the server serves them."""
+    definitions = [
+        document for path in sorted(CRDS.glob("*.yaml") if files is None else files) for document in documents(path)
+    ]
     names = tuple(api.apply(definition)["metadata"]["name"] for definition in definitions)
-    for name in names:
-        wait_until(partial(_is_served, api, name), f"the server to serve {name}")
+    await_crds(api, names)
     return names
+
+
+def await_crds(api: ApiClient, names: Iterable[str] | None = None) -> None:
+    """Return once the server serves these CRDs, by default all that it has."""
+    for name in (one["metadata"]["name"] for one in api.items(DEFINITIONS)) if names is None else names:
+        wait_until(partial(_is_served, api, name), f"the server to serve {name}")
 
 
 def apply_rights(api: ApiClient, folder: Path) -> None:
@@ -52,13 +60,22 @@ def resources(folder: Path) -> Iterator[Json]:
     """Yield the objects that a kustomization lists, those of its bases first; patches are not applied."""
     for entry in yaml.safe_load((folder / "kustomization.yaml").read_text())["resources"]:
         path = folder / entry
-        yield from resources(path) if path.is_dir() else _documents(path)
+        yield from resources(path) if path.is_dir() else documents(path)
 
 
-def _documents(path: Path) -> list[Json]:
+def documents(path: Path) -> list[Json]:
+    """The documents of a YAML file."""
     return [document for document in yaml.load_all(path.read_text(), yaml.CSafeLoader) if document]
 
 
 def _is_served(api: ApiClient, name: str) -> bool:
-    conditions = (api.get(DEFINITIONS, name).get("status") or {}).get("conditions") or ()
-    return any(one["type"] == "Established" and one["status"] == "True" for one in conditions)
+    """Whether discovery lists the kind, which it does some time after the CRD is Established."""
+    spec = api.get(DEFINITIONS, name)["spec"]
+    paths = [f"/apis/{spec['group']}/{one['name']}" for one in spec["versions"] if one["served"]]
+    try:
+        listed = [api.request("GET", path)["resources"] for path in paths]
+    except ApiError as error:
+        if error.code == HTTPStatus.NOT_FOUND:
+            return False
+        raise
+    return all(any(one["name"] == spec["names"]["plural"] for one in kinds) for kinds in listed)

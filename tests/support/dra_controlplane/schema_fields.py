@@ -21,6 +21,7 @@ GROUPS = (
 )
 REF = "#/components/schemas/"
 SHARED = "io.k8s.apimachinery.pkg."
+PLAIN = ("string", "boolean", "int32", "int64")
 Types = dict[str, dict[str, str]]
 
 
@@ -48,12 +49,14 @@ def fields_of(module: Path) -> tuple[dict[str, str], Types]:
 
 
 def _inner(schema: Mapping[str, object]) -> str:
-    """Return the type behind a field: `[]` before it for each list, `{}` for each map; nothing for plain values."""
+    """Return the type behind a field: `[]` before it for each list, `{}` for each map; nothing if it has several."""
     for key, sign in (("items", "[]"), ("additionalProperties", "{}")):
         inner = schema.get(key)
         if isinstance(inner, Mapping):
             found = _inner(inner)
             return sign + found if found else ""
+    if (plain := schema.get("format") if schema.get("type") == "integer" else schema.get("type")) in PLAIN:
+        return str(plain)
     every = schema.get("allOf")
     reference = every[0] if isinstance(every, list) else schema
     return str(reference.get("$ref", "")).removeprefix(REF)
@@ -70,7 +73,7 @@ def rendered() -> str:
             types[name] = types.get(name, {}) | fields
     known = {kind: name for kind, name in kinds.items() if name in types}
     types = {
-        name: {field: inner if inner.lstrip("[]{}") in types else "" for field, inner in fields.items()}
+        name: {field: inner if inner.lstrip("[]{}") in {*types, *PLAIN} else "" for field, inner in fields.items()}
         for name, fields in types.items()
     }
     used = _reached(set(known.values()), types)
@@ -82,7 +85,7 @@ def _reached(names: set[str], types: Types) -> set[str]:
     found: set[str] = set()
     while names:
         found |= names
-        names = {inner.lstrip("[]{}") for name in names for inner in types[name].values() if inner} - found
+        names = {inner.lstrip("[]{}") for name in names for inner in types[name].values() if inner} - {*found, *PLAIN}
     return found
 
 

@@ -7,7 +7,6 @@ started them: start from one that lives as long as the control plane has to.
 
 import atexit
 import enum
-import socket
 from collections.abc import Callable, Mapping, Sequence
 from http.client import HTTPException
 from pathlib import Path
@@ -29,6 +28,7 @@ from dra_controlplane.commands import (
 )
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.folders import OwnedFolder
+from dra_controlplane.free_ports import free_port
 from dra_controlplane.process import Component, guarded
 from dra_controlplane.waiting import wait_until
 
@@ -162,7 +162,7 @@ class ControlPlane:
     def start_scheduler(self) -> Component:
         """The real kube-scheduler, for pods of ``default-scheduler``, with the rights it has in every cluster."""
         config = self.kubeconfig_for_user("system:kube-scheduler")
-        return self._run("kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates))
+        return self.run("kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates))
 
     def stop_apiserver(self) -> None:
         """Kills kube-apiserver as a crash would; clients are refused until :meth:`start_apiserver`."""
@@ -171,12 +171,21 @@ class ControlPlane:
     def start_apiserver(self) -> None:
         """Starts kube-apiserver on its old port and waits until it is ready."""
         self._run_apiserver()
-        self._wait_for("kube-apiserver", self._is_ready, "the API server to be ready")
+        self.wait_for("kube-apiserver", self._is_ready, "the API server to be ready")
 
     def restart_apiserver(self) -> None:
         """An outage of about two seconds: nothing that was written is lost, every connection is."""
         self.stop_apiserver()
         self.start_apiserver()
+
+    def restart_controller_manager(self) -> None:
+        """Lets the garbage collector learn of new CRDs at once, instead of within 30 seconds."""
+        self._components.pop("kube-controller-manager").kill()
+        self._run_controller_manager()
+
+    def server_certificate(self, stem: str) -> tuple[Path, Path]:
+        """Certificate and key of another server on this machine, signed by :attr:`ca`."""
+        return self._authority.server(stem)
 
     def kubeconfig_for_service_account(self, namespace: str, name: str) -> Path:
         """A kubeconfig with a fresh token of a service account that exists, good for a day."""
@@ -190,18 +199,22 @@ class ControlPlane:
 
     def _start_once(self) -> None:
         self._ports = Ports(etcd=free_port(), apiserver=free_port())
-        self._run("etcd", etcd_command(self._programs, self._ports, self.folder))
+        self.run("etcd", etcd_command(self._programs, self._ports, self.folder))
         self.kubeconfig_for_user("admin", group="system:masters")
         self.start_apiserver()
-        command = controller_manager_command(self._programs, self.kubeconfig, self._profile, self._gates)
-        self._run("kube-controller-manager", command)
-        self._wait_for("kube-controller-manager", self._has_default_account, "the default service account")
+        self._run_controller_manager()
+        self.wait_for("kube-controller-manager", self._has_default_account, "the default service account")
 
     def _run_apiserver(self) -> None:
         command = apiserver_command(self._programs, self._ports, self._credentials, self._gates, self._apiserver_flags)
-        self._run("kube-apiserver", command)
+        self.run("kube-apiserver", command)
 
-    def _run(self, name: str, command: Sequence[str]) -> Component:
+    def _run_controller_manager(self) -> None:
+        command = controller_manager_command(self._programs, self.kubeconfig, self._profile, self._gates)
+        self.run("kube-controller-manager", command)
+
+    def run(self, name: str, command: Sequence[str]) -> Component:
+        """Starts a program that ends with the control plane, and has its log in the same folder."""
         guard = guarded() if self._ending is Ending.WITH_OWNER else []
         component = Component(name, [*guard, *command], log=self.folder / f"{name}.log", lock=self._owned.lock)
         self._components[name] = component
@@ -218,7 +231,9 @@ class ControlPlane:
         target = self.folder / f"{user.replace(':', '-')}.kubeconfig"
         return kubeconfig.write_for_certificate(target, url=self.url, ca=self.ca, certificate=certificate, key=key)
 
-    def _wait_for(self, name: str, question: Callable[[], bool], what: str) -> None:
+    def wait_for(self, name: str, question: Callable[[], bool], what: str) -> None:
+        """Waits for a program to answer. Raises `ControlPlaneError` if it does not, or if any program ends."""
+
         def answer() -> bool:
             for component in self._components.values():
                 if not component.is_running():
@@ -257,10 +272,3 @@ def service_account_token(api: ApiClient, namespace: str, name: str) -> str:
         "spec": {"expirationSeconds": TOKEN_SECONDS},
     }
     return str(api.request("POST", path, request)["status"]["token"])
-
-
-def free_port() -> int:
-    """A port of this machine that nobody has at this moment."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])

@@ -10,8 +10,8 @@ from enum import Enum, auto
 from pathlib import Path
 from typing import Self
 
+from dra_controlplane.free_ports import free_port
 from dra_controlplane.process import guarded
-from dra_controlplane.server import free_port
 from dra_controlplane.waiting import wait_until
 
 READY_SECONDS = 60.0

@@ -26,7 +26,7 @@ JOB = {
 
 
 class DeployedOperator:
-    """What the API and the nodes show of the pods of `manifests/base`."""
+    """What the API and the nodes show of the chart's pods."""
 
     def __init__(self, cluster: RealCluster) -> None:
         self._cluster = cluster

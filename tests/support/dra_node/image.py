@@ -29,9 +29,9 @@ PIP_FILES = ("cert", "client-cert")
 # buildah starts itself again without its environment, so its libraries must seem installed, and it has fixed paths for
 # a cache and for locks. With the namespaces all mounts and processes of a step end.
 MOUNTS = """
-mount -t overlay -o "lowerdir=/usr:$TOOLS/usr" overlay /usr
-mount -t tmpfs tmpfs /var/lib
-mount -t tmpfs tmpfs /run/lock
+mount --no-mtab -t overlay -o "lowerdir=/usr:$TOOLS/usr" overlay /usr
+mount --no-mtab -t tmpfs tmpfs /var/lib
+mount --no-mtab -t tmpfs tmpfs /run/lock
 "$@"
 """
 ISOLATED = ("/usr/bin/env", "unshare", "--mount", "--pid", "--mount-proc", "--kill-child", "sh", "-ec", MOUNTS, "sh")

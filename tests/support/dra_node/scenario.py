@@ -1,4 +1,4 @@
-"""Scenarios for real nodes: YAML files with a cluster and steps. `docs/testing.md` describes the format."""
+"""Scenarios for real nodes: YAML files with a cluster and steps. `tests/e2e/README.md` describes the format."""
 
 import re
 import signal
@@ -214,7 +214,7 @@ class Steps:
         for driver, count in drivers.items():
             self._expect(partial(self._cluster.published, driver), count)
 
-    def _until(self, question: Callable[[], Any], what: str) -> Any:  # noqa: ANN401 - whatever the question returns
+    def _until(self, question: Callable[[], Any], what: str) -> Any:
         return self._mirror.until(question, what, seconds=PATIENCE)
 
     def _expect(self, read: Callable[[], object], wanted: object) -> None:

@@ -6,6 +6,7 @@ import copy
 import itertools
 import re
 from collections.abc import AsyncIterator, Callable, Iterator
+from functools import partial
 from urllib.parse import unquote
 
 from dra_kube.api import Json
@@ -15,6 +16,7 @@ from dra_operator.api.events import EventMessage, Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.pacing import timestamp
 from dra_operator.roles.kwok.role import KwokRole
+from dra_operator.runtime import RunningRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.model.ids import ObjectKey
@@ -118,6 +120,9 @@ class Server:
             return self.delete(path)
         if method == "GET":
             return found
+        if path.startswith(NODE_CLAIMS) and "conditions" in body.get("status", {}):
+            # Custom resources take no strategic patch.
+            found = {**found, "status": {**found.get("status", {}), "conditions": []}}
         after = self.put(path, body if method == "PUT" else _merged(found, body))
         if "deletionTimestamp" in after["metadata"] and not after["metadata"].get("finalizers"):
             self.removed(self.objects.pop(path))
@@ -153,7 +158,8 @@ class Machines:
         self._is_behind = ""
         self._settings = Settings.from_environment({"DRA_ROLES": "kwok", **settings})
         self.leadership = Leadership(Role.KWOK, lambda _: None, lambda: 0.0)
-        self._role: KwokRole | None = None
+        self.make_role: Callable[..., RunningRole] = partial(KwokRole, self._settings)
+        self._role: RunningRole | None = None
         self._cache = Cache()
 
     @contextlib.asynccontextmanager
@@ -161,7 +167,7 @@ class Machines:
         """The role runs for as long as the block does, from what the server holds."""
         self._cache = cache = Cache()
         self.leadership = leadership = Leadership(Role.KWOK, lambda _: role.leadership_changed(), lambda: 0.0)
-        role = KwokRole(self._settings, api=self.server, cache=cache, recorder=self.notices, leadership=leadership)
+        role = self.make_role(api=self.server, cache=cache, recorder=self.notices, leadership=leadership)
         self._role = role
         for value in tuple(self.server.objects.values()):
             self._changed(value)
@@ -170,8 +176,9 @@ class Machines:
             yield
         self._role = None
 
-    def instance_type(self, name: str = "small", *, count: int = 2, **spec: object) -> None:
+    def instance_type(self, name: str = "small", *, count: int = 2, provider: str = "", **spec: object) -> None:
         """Lets a type be offered."""
+        labels = {"dra-scheduler.dev/provider": provider} if provider else {}
         group = {"driver": DRIVER, "name": "gpu-{index}", "count": count}
         whole = {
             "offerings": [{"zone": "a", "price": 1}],
@@ -179,7 +186,7 @@ class Machines:
             "devices": {"groups": [group]} if count else {},
             **spec,
         }
-        self._put(TYPES, {"metadata": {"name": name, "uid": f"uid-{name}"}, "spec": whole})
+        self._put(TYPES, {"metadata": {"name": name, "uid": f"uid-{name}", "labels": labels}, "spec": whole})
 
     def claim(self, name: str = "n", *, group: str = "dra-scheduler.dev", **notes: str) -> None:
         """Lets a NodeClaim be there; notes are settings of the role, with underscores for dashes."""

@@ -15,8 +15,8 @@ from dra_operator.metrics import METRICS, PREFIX
 from dra_operator.settings import SETTINGS
 
 ROOT = Path(__file__).parents[3]
-DEPLOYMENT = ROOT / "docs/deployment.md"
-METRICS_PAGE = ROOT / "docs/metrics.md"
+DEPLOYMENT = ROOT / "docs/reference/settings.md"
+METRICS_PAGE = ROOT / "docs/reference/metrics.md"
 SCRAPING = ROOT / "manifests/monitoring/prometheus.yml"
 RULES = ROOT / "manifests/monitoring/alerts.yml"
 CRD_SCHEMAS = ROOT / "scheduling/dra_simulator/crd_schemas.json"
@@ -50,18 +50,22 @@ def metrics_page() -> str:
         # Metrics
 
         Every process serves its metrics for Prometheus at `/metrics` on the port `http` (`DRA_HTTP_ADDRESS`).
-        This page and the files in `manifests/monitoring` are generated from the code: `python -m dra_operating.pages`.
+        This page and the files in `manifests/monitoring` are generated from the code by `make manifests`.
 
         | metric | type | labels | meaning |
         |---|---|---|---|
         """)
     between = textwrap.dedent("""
         Histograms have `_bucket`, `_sum` and `_count`. Those of roles that a process does not play stay at 0 or empty.
+        On Linux there are also the usual `process_*` metrics: CPU time, memory and open files.
+        The label `queue` is empty in a cluster without Queues. Every replica counts devices, so take their `max`.
+        A pod that is placed again after a failed bind counts again as a wait.
 
         ## Prometheus
 
-        `manifests/monitoring/prometheus.yml` finds the pods of `manifests/base`, `manifests/monitoring/alerts.yml` has
-        the rules below. Name both in `prometheus.yml`:
+        With the Prometheus Operator, the [chart](../operate/install.md) adds a PodMonitor, the alerts below and a
+        Grafana dashboard. Without it, `manifests/monitoring/prometheus.yml` finds the pods, and
+        `manifests/monitoring/alerts.yml` has the alerts. Name both in your `prometheus.yml`:
 
         ```yaml
         scrape_config_files: [/etc/prometheus/dra-scheduler/prometheus.yml]
@@ -91,7 +95,9 @@ def scraping() -> str:
         "job_name": "dra-scheduler",
         "kubernetes_sd_configs": [{"role": "pod", "namespaces": {"names": ["dra-scheduler-system"]}}],
         "relabel_configs": keep,
-        "metric_relabel_configs": [{"source_labels": ["__name__"], "regex": f"{PREFIX}.*", "action": "keep"}],
+        "metric_relabel_configs": [
+            {"source_labels": ["__name__"], "regex": f"{PREFIX}.*|process_.*", "action": "keep"}
+        ],
     }
     return HEAD + _yaml({"scrape_configs": [job]})
 
@@ -122,7 +128,7 @@ def crd_schemas() -> str:
     return json.dumps(found, indent=0, separators=(",", ":"), sort_keys=True) + "\n"
 
 
-def _undescribed(schema: Any) -> Any:  # noqa: ANN401  a part of a schema
+def _undescribed(schema: Any) -> Any:
     if isinstance(schema, dict):
         # A field may be called like a word of the schema: then its value is a mapping.
         told = {key for key in ("description", "title") if isinstance(schema.get(key), str)}

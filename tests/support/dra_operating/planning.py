@@ -15,6 +15,7 @@ from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.wire import KubernetesObject
 
 POOL_LABEL = {"karpenter.sh/nodepool": "general"}
@@ -28,6 +29,7 @@ class World(ToldCore):
         *,
         most_pods: int = 2_000,
         is_trial: bool = False,
+        delegates: bool = False,
         deadlines: SearchDeadlines = NO_DEADLINES,
         cooldown_seconds: float = 0.0,
         republish_seconds: float = 0.0,
@@ -35,6 +37,8 @@ class World(ToldCore):
         self.reporter = CountingReporter()
         settings = SchedulerSettings(
             cycle_pods=1_000,
+            node_class_groups=frozenset((OWN_GROUP,)) if delegates else None,
+            delegates=delegates,
             plan=PlanSettings(most_pods=most_pods, is_trial=is_trial),
             cooldown_seconds=cooldown_seconds,
             republish_seconds=republish_seconds,

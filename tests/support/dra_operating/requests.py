@@ -63,7 +63,7 @@ def _check(found: Json, body: Json) -> None:
         raise ConflictError("write", 409, reason="Conflict")
 
 
-def _merged(before: Any, patch: Any) -> Any:  # noqa: ANN401  any JSON
+def _merged(before: Any, patch: Any) -> Any:
     if not isinstance(patch, Mapping):
         return copy.deepcopy(patch)
     result = dict(before) if isinstance(before, Mapping) else {}

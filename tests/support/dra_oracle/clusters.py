@@ -65,7 +65,9 @@ def _supply(world: World, seed: int) -> Iterator[Json]:
         yield _instance_type("small", "1", [piece for piece in world.slices if "nodeName" in piece["spec"]][:1])
         yield _instance_type("large", "3", [piece for piece in world.slices if "nodeName" in piece["spec"]])
     for rule in world.rules:
-        yield {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule", **rule}
+        # With a UID, since only a stored rule can have an effect of a later version.
+        metadata = {**rule["metadata"], "uid": rule["metadata"]["name"]}
+        yield {"apiVersion": "resource.k8s.io/v1", "kind": "DeviceTaintRule", **rule, "metadata": metadata}
 
 
 def _demand(world: World) -> Iterator[Json]:

@@ -156,7 +156,9 @@ class ServerRun:
             if "resourceClaimTemplateName" in entry:
                 entry["resourceClaimTemplateName"] = name
         for owner in body["metadata"].get("ownerReferences", ()):
-            created = world.create({"apiVersion": "v1", "kind": owner["kind"], "metadata": {"name": owner["name"]}})
+            named, image = {"name": owner["name"]}, {"containers": [{"name": "main", "image": "none"}]}
+            idle = {"replicas": 0, "template": {"metadata": {"labels": named}, "spec": image}}
+            created = world.create({"apiVersion": "v1", "kind": owner["kind"], "metadata": named, "spec": idle})
             owner["uid"] = created["metadata"]["uid"]
         made = wait_until(lambda: admitted(world, body), "the server to know the pod's PriorityClass")
         self._specs[name], self._uids[name] = body, made["metadata"]["uid"]

@@ -9,9 +9,9 @@ from pathlib import Path
 from dra_controlplane.build import KUBERNETES, find_programs
 from dra_controlplane.commands import Ports, etcd_command
 from dra_controlplane.folders import OwnedFolder
+from dra_controlplane.free_ports import free_port
 from dra_controlplane.go_build import pinned_version
 from dra_controlplane.process import Component, guarded
-from dra_controlplane.server import free_port
 from dra_upstream.build import UPSTREAM_MODULE
 from dra_upstream.launcher import launcher
 from dra_upstream.selection import go_pattern, results_of

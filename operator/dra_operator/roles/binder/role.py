@@ -16,6 +16,7 @@ from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
+from dra_operator.api.dry_runs import KubeDryRuns
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, scheduled
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api.leases import Leadership
@@ -154,6 +155,7 @@ class BinderRole:
                 clock=SlotClock(slot),
                 changes=SlotChanges(changes, slot),
                 report=report,
+                dry_runs=KubeDryRuns(patient),
             )
 
         rules = BinderSettings(

@@ -144,6 +144,10 @@ class ClusterView:
             case _:
                 pass
 
+    def devices_published(self) -> int:
+        """Return how many devices the pools have in their present generations."""
+        return self._pools.device_count()
+
     def devices_taken(self) -> int:
         """Return how many devices are in claims."""
         return len(self._claims_by_device)

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from dra_operator.api_resources import NODES
+from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
-from dra_operator.roles.kwok.instances import LaunchableTypes
 from dra_operator.roles.kwok.node_index import NodeIndex
 from dra_operator.roles.kwok.pools import Publish, Withdraw, next_change, wanted
 from dra_operator.roles.kwok.writer import KwokWriter

@@ -1,18 +1,18 @@
 """What is where: the pods and the made-up slices of each node. Kept by events."""
 
+from dra_deprecated.old_methods import OldNodeIndex
+from dra_operator.providers.instances import KWOK, provider_of_claim
 from dra_operator.roles.kwok.objects import is_made_up
 from dra_operator.roles.kwok.pools import is_made_up as is_published_here
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
-from dra_scheduling.inventory.reservations import InUse, machines_in_use
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 
 
-class NodeIndex:
+class NodeIndex(OldNodeIndex):
     """Indexes over the cache."""
 
     __slots__ = ("_cache", "_pods", "_slices")
@@ -35,9 +35,9 @@ class NodeIndex:
         index.set(ObjectKey(value.metadata.namespace, value.metadata.name), ())
 
     def claim(self, name: str) -> NodeClaim | None:
-        """Return the NodeClaim, if nodes for it are made up here."""
+        """Return the NodeClaim, unless another provider has taken it."""
         found = self._cache.get(NodeClaim, ObjectKey("", name))
-        return found if found is not None and is_own(found) else None
+        return found if found is not None and provider_of_claim(found) in {KWOK, None} else None
 
     def node(self, name: str) -> Node | None:
         """Return the node, if it is made up: its machine is that of a NodeClaim of its name."""
@@ -47,10 +47,6 @@ class NodeIndex:
     def has_node(self, name: str) -> bool:
         """Whether there is a node of that name, made up or not."""
         return self._cache.get(Node, ObjectKey("", name)) is not None
-
-    def machines_in_use(self) -> InUse:
-        """Return how many machines there are of each offering."""
-        return machines_in_use(self._cache.of_kind(NodeClaim), self._cache.of_kind(Node))
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return a pod."""

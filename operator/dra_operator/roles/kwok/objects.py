@@ -3,22 +3,22 @@
 import hashlib
 from collections.abc import Mapping
 
-from msgspec.structs import replace
-
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
 from dra_operator.pacing import micro_timestamp, timestamp
+from dra_operator.providers.writer import amount_texts
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
-from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED, UNREGISTERED_TAINT
+from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.launching import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
 from dra_scheduling.provisioning.host_labels import with_aliases
 from dra_scheduling.wire import write_value
-from kube_cel.quantity import Quantity
 
 PROVIDER = "kwok://"
+CLAIM_UID = "kwok.dra-scheduler.dev/nodeclaim-uid"
+"""On the nodes that were made up here."""
 LONGEST_LABEL = 63
 LEASE_NAMESPACE = "kube-node-lease"
 LEASE_SECONDS = 60
@@ -42,26 +42,6 @@ def is_made_up(node: Node) -> bool:
     return node.spec.provider_id == f"{PROVIDER}{node.name}"
 
 
-def launched_status(claim: NodeClaim, capacity: Mapping[str, Quantity], offered: Mapping[str, Quantity]) -> Json:
-    """Return the status of a NodeClaim that has a machine."""
-    done = Condition(type=LAUNCHED, status="True", reason=LAUNCHED)
-    return {
-        "providerID": provider_id(claim),
-        "imageID": "kwok",
-        "capacity": _texts(capacity),
-        "allocatable": _texts(offered),
-        **condition_status(claim, done),
-    }
-
-
-def condition_status(claim: NodeClaim, condition: Condition) -> Json:
-    """Return the part of a NodeClaim's status that holds one condition more than before."""
-    new = replace(condition, last_transition_time=timestamp(), observed_generation=claim.metadata.generation)
-    conditions = with_condition(claim.status.conditions, new)
-    written = [{"status": one.status, "reason": one.type, "message": "", **write_value(one)} for one in conditions]
-    return {"conditions": written}
-
-
 def node_of(
     claim: NodeClaim, *, is_ready: bool, features: Features = DEFAULT_FEATURES, declared: tuple[str, ...] = ()
 ) -> Json:
@@ -74,11 +54,11 @@ def node_of(
     return {
         "apiVersion": "v1",
         "kind": "Node",
-        "metadata": {"name": claim.name, "labels": labels},
+        "metadata": {"name": claim.name, "labels": labels, "annotations": {CLAIM_UID: claim.metadata.uid}},
         "spec": {"providerID": provider_id(claim), "taints": [write_value(one) for one in taints]},
         "status": {
-            "capacity": _texts(claim.status.capacity),
-            "allocatable": _texts(claim.status.allocatable),
+            "capacity": amount_texts(claim.status.capacity),
+            "allocatable": amount_texts(claim.status.allocatable),
             "addresses": [
                 {"type": "InternalIP", "address": address("10", claim.name)},
                 {"type": "Hostname", "address": claim.name},
@@ -163,10 +143,6 @@ def address(first: str, name: str) -> str:
     return ".".join((first, *(str(1 + part % 254) for part in digest[:3])))
 
 
-def _texts(amounts: Mapping[str, Quantity]) -> dict[str, str]:
-    return {name: str(amount) for name, amount in amounts.items()}
-
-
 def _short(name: str) -> str:
     if len(name) <= LONGEST_LABEL:
         return name
@@ -220,3 +196,6 @@ def _container(name: str, state: Json) -> Json:
 
 def _ended(now: str) -> Json:
     return {"terminated": {"exitCode": 0, "reason": "Completed", "startedAt": now, "finishedAt": now}}
+
+
+keep_old_names(__name__)

@@ -89,7 +89,9 @@ def _is_of_former_life(one: ResourceSlice, wish: WantedPool, node: Node) -> bool
 def _on(node: Node, number: int, spec: ResourceSliceSpec, wish: WantedPool, generation: int) -> ResourceSlice:
     notes = {CONTENT: wish.content} | ({WITHDRAWALS: wish.withdrawals} if wish.withdrawals else {})
     owner = OwnerReference(api_version="v1", kind="Node", name=node.name, uid=node.metadata.uid, controller=True)
-    metadata = ObjectMeta(name=f"{node.name}-{spec.driver}-{number}", annotations=notes, owner_references=(owner,))
+    metadata = ObjectMeta(
+        name=f"{node.name}-{spec.driver.lower()}-{number}", annotations=notes, owner_references=(owner,)
+    )
     pool = replace(spec.pool, name=node.name, generation=generation)
     return ResourceSlice(metadata=metadata, spec=replace(spec, node_name=node.name, pool=pool))
 

@@ -1,5 +1,7 @@
-"""The role `kwok`: events enqueue objects, and provider, drivers and kubelets reconcile them one step at a time."""
+"""The role `kwok`: events enqueue objects, for drivers and kubelets; the launcher calls the fake cloud."""
 
+import asyncio
+import math
 import time
 from collections.abc import Coroutine
 from enum import Enum, auto
@@ -8,13 +10,16 @@ from typing import NamedTuple
 from dra_kube.api import Api
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api.leases import Leadership
+from dra_operator.providers.instances import LaunchableTypes
+from dra_operator.providers.launcher import Launcher
+from dra_operator.providers.machine_steps import may_be_removed
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses, behaviour_of, usual
 from dra_operator.roles.kwok.drivers import Drivers
 from dra_operator.roles.kwok.heartbeats import Heartbeats
-from dra_operator.roles.kwok.instances import LaunchableTypes
 from dra_operator.roles.kwok.kubelet import BAD_ANNOTATION, Kubelet
+from dra_operator.roles.kwok.node_boot import NodeBoot
 from dra_operator.roles.kwok.node_index import NodeIndex
-from dra_operator.roles.kwok.provider import FakeProvider, may_be_removed
+from dra_operator.roles.kwok.provider import FakeProvider
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
@@ -64,9 +69,17 @@ class KwokRole:
         self._pauses = pauses = Pauses(time.monotonic)
         writer = KwokWriter(api, settings.feature_gates)
         freshness = Freshness(api, cache)
-        self._provider = FakeProvider(
-            writer, index=index, catalogue=catalogue, pauses=pauses, recorder=recorder, freshness=freshness
+        self.provider = FakeProvider(writer, index=index, cache=cache, freshness=freshness)
+        self._launcher = Launcher(
+            self.provider,
+            api=api,
+            cache=cache,
+            recorder=recorder,
+            leadership=leadership,
+            features=settings.feature_gates,
+            delay=self._launch_delay,
         )
+        self._boot = NodeBoot(writer, index=index, catalogue=catalogue, pauses=pauses, recorder=recorder)
         self._drivers = Drivers(writer, index=index, catalogue=catalogue, pauses=pauses, freshness=freshness)
         self._kubelet = Kubelet(writer, pauses=pauses, recorder=recorder, usual_seconds=settings.kwok_pod_seconds)
         self._heartbeats = Heartbeats(writer)
@@ -74,10 +87,12 @@ class KwokRole:
 
     def changed(self, value: KubernetesObject) -> None:
         """Have everything looked at that the object concerns."""
+        self._launcher.changed(value)
         match value:
             case NodeClaim():
                 self._claim_changed(value)
             case Node():
+                self.provider.node_changed(value)
                 self._node_changed(value.name)
             case ResourceSlice():
                 self._index.apply(value)
@@ -93,10 +108,12 @@ class KwokRole:
 
     def removed(self, value: KubernetesObject) -> None:
         """Have everything looked at that the object concerned."""
+        self._launcher.removed(value)
         match value:
             case NodeClaim():
                 self._claim_gone(value)
             case Node():
+                self.provider.node_changed(value)
                 self._node_changed(value.name)
             case ResourceSlice():
                 self._index.remove(value)
@@ -112,10 +129,12 @@ class KwokRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return (self._heartbeats.run(), *(self._queue.work(self._look) for _ in range(WORKERS)))
+        workers = (self._queue.work(self._look) for _ in range(WORKERS))
+        return (*self._launcher.jobs(), self._heartbeats.run(), *workers)
 
     def leadership_changed(self) -> None:
         """Look at everything, or let it go."""
+        self._launcher.leadership_changed()
         self._queue.clear()
         self._pauses.clear()
         self._heartbeats.clear()
@@ -129,7 +148,13 @@ class KwokRole:
     async def stop(self, seconds: float) -> None:
         """Take up nothing more, and end the steps that are under way; what is left the next start finds."""
         self._heartbeats.clear()
-        await self._queue.finish(seconds)
+        await asyncio.gather(self._launcher.stop(seconds), self._queue.finish(seconds))
+
+    def _launch_delay(self, claim: NodeClaim) -> float:
+        behaviour = self._behaviour(claim.name)
+        if "launch" in behaviour.never:
+            return math.inf
+        return self._pauses.left((claim.metadata.uid, "launch"), behaviour.launch_delay)
 
     async def _look(self, task: KwokTask) -> None:
         if not self._leadership.is_leading:
@@ -152,10 +177,10 @@ class KwokRole:
             return 0.0
         if may_be_removed(claim):
             self._heartbeats.drop(claim.name)
-        return await self._provider.look(claim, self._behaviour(task.name))
+        return await self._boot.look(claim, self._behaviour(task.name))
 
     def _claim_changed(self, claim: NodeClaim) -> None:
-        if not is_own(claim):
+        if self._index.claim(claim.name) is None:
             return
         self._queue.add(KwokTask(KwokSubject.CLAIM, claim.name))
         behaviour, problems = behaviour_of(claim.metadata.annotations, self._usual)
@@ -175,7 +200,8 @@ class KwokRole:
 
     def _claim_gone(self, claim: NodeClaim) -> None:
         self._queue.forget(KwokTask(KwokSubject.CLAIM, claim.name))
-        self._provider.forget(claim)
+        self._boot.forget(claim)
+        self.provider.claim_gone(claim)
         self._behaviours.pop(claim.name, None)
         self._heartbeats.drop(claim.name)
 

@@ -1,12 +1,10 @@
 """The requests of provider, kubelet and drivers. Each may be made twice, and changes what it was decided on only."""
 
-from collections.abc import Mapping
-
+from dra_deprecated.old_methods import OldKwokWriter
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
-from dra_operator.api_resources import CSI_NODES, NODE_CLAIMS, NODES, PODS, SLICES
+from dra_operator.api_resources import CSI_NODES, NODES, PODS, SLICES
 from dra_operator.pacing import micro_timestamp
-from dra_operator.roles.kwok.instances import FINALIZER
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
 from dra_operator.roles.kwok.pools import Publish, Withdraw
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
@@ -19,7 +17,7 @@ from dra_scheduling.wire import KubernetesObject, write
 LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{LEASE_NAMESPACE}/leases"
 
 
-class KwokWriter:
+class KwokWriter(OldKwokWriter):
     """Every method raises `ApiError`."""
 
     __slots__ = ("_api", "_features")
@@ -28,35 +26,13 @@ class KwokWriter:
         self._api = api
         self._features = features
 
-    async def decide(self, claim: NodeClaim, labels: Mapping[str, str]) -> None:
-        """Write which machine a NodeClaim gets, and that the machine has to go before it."""
-        finalizers = dict.fromkeys((*claim.metadata.finalizers, FINALIZER))
-        body: Json = {"metadata": {"labels": dict(labels), "finalizers": list(finalizers)}}
-        await self._patch_claim(claim, body)
-
-    async def show(self, claim: NodeClaim, status: Json) -> None:
-        """Write into the status of a NodeClaim."""
-        await self._patch_claim(claim, {"status": status}, "status")
-
-    async def delete_claim(self, claim: NodeClaim) -> None:
-        """Delete the NodeClaim, and no other of its name."""
-        await self._delete(NODE_CLAIMS.object_path(_key(claim)), claim.metadata.uid)
-
-    async def release(self, claim: NodeClaim) -> None:
-        """Let the NodeClaim go."""
-        rest = [name for name in claim.metadata.finalizers if name != FINALIZER]
-        try:
-            await self._patch_claim(claim, {"metadata": {"finalizers": rest}})
-        except MissingError:
-            return
-
     async def create_node(self, claim: NodeClaim, declared: tuple[str, ...], *, is_ready: bool) -> bool:
         """Let the machine come up; return False where another node has its name."""
         try:
             body = node_of(claim, is_ready=is_ready, features=self._features, declared=declared)
             await self._api.request("POST", NODES.path, body)
         except ConflictError as error:
-            there = await self._node(claim)
+            there = await self.node(claim.name)
             if not there:
                 raise error from None
             return _is_machine_of(there, claim)
@@ -68,15 +44,6 @@ class KwokWriter:
             await self._api.request("POST", CSI_NODES.path, write(csi_node))
         except ConflictError:
             return
-
-    async def uid_of_node(self, claim: NodeClaim) -> str | None:
-        """Return the UID of the node that is the NodeClaim's machine, None where the server has none."""
-        node = await self._node(claim)
-        return str(node["metadata"]["uid"]) if _is_machine_of(node, claim) else None
-
-    async def is_name_taken(self, claim: NodeClaim) -> bool:
-        """Whether the server has a node of the NodeClaim's name, whatever its machine is."""
-        return bool(await self._node(claim))
 
     async def show_ready(self, node: Node, *, is_ready: bool) -> None:
         """Say whether the node is ready."""
@@ -128,17 +95,12 @@ class KwokWriter:
         """Let a pod be gone: nothing of it runs any more."""
         await self._delete(PODS.object_path(pod.key), pod.metadata.uid, gracePeriodSeconds=0)
 
-    async def _node(self, claim: NodeClaim) -> Json:
+    async def node(self, name: str) -> Json:
+        """Return the node that the server has under that name, whatever its machine is; empty where it has none."""
         try:
-            return await self._api.request("GET", NODES.object_path(_key(claim)))
+            return await self._api.request("GET", NODES.object_path(ObjectKey("", name)))
         except MissingError:
             return {}
-
-    async def _patch_claim(self, claim: NodeClaim, body: Json, subresource: str = "") -> None:
-        guard = {"uid": claim.metadata.uid, "resourceVersion": claim.metadata.resource_version}
-        body = {**body, "metadata": {**body.get("metadata", {}), **guard}}
-        path = NODE_CLAIMS.object_path(_key(claim), subresource)
-        await self._api.request("PATCH", path, body, content_type=MERGE_PATCH)
 
     async def _delete(self, path: str, uid: str, **options: int) -> None:
         body: Json = {"preconditions": {"uid": uid}, **options}

@@ -32,7 +32,7 @@ class ClaimIndex:
         self._claims_by_type: InvertedIndex[str] = InvertedIndex()
         self._claims_by_pool: InvertedIndex[str] = InvertedIndex()
         self._types: InvertedIndex[str] = InvertedIndex()
-        self.slices = NodeSlices()
+        self.slices = NodeSlices(features)
 
     def changed(self, value: KubernetesObject) -> Iterable[str]:
         """Take note of an object that is in the cache."""
@@ -86,14 +86,16 @@ class ClaimIndex:
 
     def type_of(self, claim: NodeClaim) -> tuple[InstanceType | None, Expanded | None]:
         """Return the type that was launched, as it is written and as it is understood; None for what is not known."""
-        name = claim.metadata.labels.get(INSTANCE_TYPE_LABEL, "")
-        found = (self._cache.get(InstanceType, key) for key in self._types.keys_with(name))
-        node_class = claim.spec.node_class_ref.name
-        chosen = next((one for one in found if one is not None and one.belongs_to(node_class)), None)
+        chosen = self.type_named(claim.metadata.labels.get(INSTANCE_TYPE_LABEL, ""), claim.spec.node_class_ref.name)
         if chosen is None:
             return None, None
         result = expand(chosen, self._features)
         return chosen, result if isinstance(result, Expanded) else None
+
+    def type_named(self, name: str, node_class: str) -> InstanceType | None:
+        """Return the type of a node class whose nodes are called so."""
+        found = (self._cache.get(InstanceType, key) for key in self._types.keys_with(name))
+        return next((one for one in found if one is not None and one.belongs_to(node_class)), None)
 
     def pool_of(self, claim: NodeClaim) -> NodePool | None:
         """Return the pool of a NodeClaim, None where there is none."""

@@ -5,12 +5,15 @@ from collections.abc import Coroutine, Iterable, Mapping
 from enum import Enum, auto
 from typing import Any, NamedTuple
 
+from msgspec.structs import replace
+
 from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.pacing import timestamp
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
+from dra_operator.roles.nodeclaims.foreign_claims import ForeignClaims
 from dra_operator.roles.nodeclaims.pod_events import PodEvents
 from dra_operator.roles.nodeclaims.stepping import Stepper, is_cache_current, is_irreversible
 from dra_operator.roles.nodeclaims.unusable import Unusable
@@ -29,10 +32,10 @@ from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import (
+    ChangeType,
     Deadlines,
     NodeClaimSituation,
     Step,
-    gate_step,
     is_own,
     next_step,
     pool_status,
@@ -44,6 +47,7 @@ from dra_scheduling.wire import KubernetesObject, key_of
 WORKERS = 16
 SLICE_PAUSE = 0.05
 POOL_PAUSE = 0.5
+TYPE_PAUSE = 0.05
 
 
 class Subject(Enum):
@@ -52,6 +56,8 @@ class Subject(Enum):
     CLAIM = auto()
     POOL = auto()
     TYPE = auto()
+    GONE = auto()
+    """A delegated NodeClaim that has gone, by uid: the next one for its pods may have its name."""
 
 
 class Task(NamedTuple):
@@ -85,6 +91,9 @@ class NodeClaimsRole:
         self._leadership = leadership
         self._writer = StepWriter(api, time.monotonic)
         self._index = ClaimIndex(cache, settings.feature_gates)
+        self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims)
+        self._gone: dict[str, tuple[NodeClaim, set[str]]] = {}
+        """By uid, each with the types on which its failure has been written."""
         self._pod_events = PodEvents(time.time)
         self._queue: WorkQueue[Task] = WorkQueue("nodeclaims")
         self._freshness = Freshness(api, cache)
@@ -95,7 +104,7 @@ class NodeClaimsRole:
         """Have everything looked at that the object concerns."""
         if (subject := SUBJECTS.get(type(value))) is not None:
             self._unusable.pop(Task(subject, value.metadata.name), None)
-        self._concern(value, self._index.changed(value))
+        self._concern(value, (*self._index.changed(value), *self._foreign.concerned(value, is_gone=False)))
         match value:
             case NodeClaim():
                 self._pool_concerned(value)
@@ -114,11 +123,12 @@ class NodeClaimsRole:
 
     def removed(self, value: KubernetesObject) -> None:
         """Have everything looked at that the object concerned."""
-        self._concern(value, self._index.removed(value))
+        self._concern(value, (*self._index.removed(value), *self._foreign.concerned(value, is_gone=True)))
         match value:
             case NodeClaim():
                 if Task(Subject.CLAIM, value.name) not in self._unusable:
                     self._queue.forget(Task(Subject.CLAIM, value.name))
+                self._keep_gone(value)
                 self._pool_concerned(value)
             case Pod():
                 self._pods_moved(self._pod_events.removed(key_of(value)))
@@ -136,7 +146,7 @@ class NodeClaimsRole:
         """Have it said of an object of ours that it cannot be read."""
         subject = SUBJECTS.get(kind)
         value = Unusable(kind=kind, raw=raw, problem=problem)
-        is_ours = value.group == OWN_GROUP and self._mode is NodeClaimsMode.OWN
+        is_ours = value.group == OWN_GROUP and self._mode.creates
         if subject is not None and (is_ours or subject is Subject.TYPE):
             task = Task(subject, str(raw["metadata"]["name"]))
             self._unusable[task] = value
@@ -157,6 +167,7 @@ class NodeClaimsRole:
     def leadership_changed(self) -> None:
         """Look at everything, or let it go."""
         self._queue.clear()
+        self._gone.clear()
         if not self._leadership.is_leading:
             return
         for kind, subject in (
@@ -188,6 +199,28 @@ class NodeClaimsRole:
                 await self._look_at_pool(task.name)
             case Subject.TYPE:
                 await self._look_at_type(task.name)
+            case Subject.GONE:
+                await self._look_at_gone(task.name)
+
+    def _keep_gone(self, claim: NodeClaim) -> None:
+        """Karpenter ends a failed launch within moments. A finalizer of ours could stall all its provisioning."""
+        if self._leadership.is_leading and self._foreign.is_ours_to_end(claim):
+            meta = replace(claim.metadata, deletion_timestamp=claim.metadata.deletion_timestamp or timestamp())
+            self._gone[meta.uid] = (replace(claim, metadata=meta), set())
+            self._queue.add(Task(Subject.GONE, meta.uid))
+
+    async def _look_at_gone(self, uid: str) -> None:
+        if uid not in self._gone:
+            return
+        claim, written = self._gone[uid]
+        step, instance_type = self._next_step(claim)
+        await self._stepper.take(claim, step, instance_type)
+        # A cache that is behind makes the second write conflict. If it succeeds, an older CRD has pruned the first.
+        if isinstance(step, ChangeType) and step.name not in written:
+            written.add(step.name)
+            self._queue.add_in(Task(Subject.GONE, uid), TYPE_PAUSE)
+        else:
+            self._gone.pop(uid, None)
 
     async def _look_at_claim(self, claim: NodeClaim) -> None:
         step, instance_type = self._next_step(claim)
@@ -212,8 +245,11 @@ class NodeClaimsRole:
             expanded=expanded,
             deadlines=self._deadlines,
         )
-        if not (is_own(claim) and self._mode is NodeClaimsMode.OWN):
-            return gate_step(at), instance_type
+        if not (is_own(claim) and self._mode.creates):
+            step = self._foreign.step(at)
+            if isinstance(step, ChangeType):
+                instance_type = self._cache.get(InstanceType, ObjectKey("", step.name))
+            return step, instance_type
         if claim.metadata.is_deleting:
             ending = termination_step(claim, nodes, self._index.pods_on(nodes), at.now)
             return last_words(claim, at.now) or ending, instance_type
@@ -233,7 +269,7 @@ class NodeClaimsRole:
 
     async def _look_at_pool(self, name: str) -> None:
         pool = self._cache.get(NodePool, ObjectKey("", name))
-        if pool is None or self._mode is not NodeClaimsMode.OWN or pool.metadata.is_deleting:
+        if pool is None or not self._mode.creates or pool.metadata.is_deleting:
             return
         reference = pool.spec.template.spec.node_class_ref
         if reference.group != OWN_GROUP:

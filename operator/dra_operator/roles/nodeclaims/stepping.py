@@ -7,16 +7,16 @@ import time
 from collections.abc import Iterable
 from http import HTTPStatus
 
-from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.api_resources import INSTANCE_TYPES, NODES, PODS, SLICES
+from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
 from dra_operator.logs import log
 from dra_operator.metrics import NODECLAIM_STEPS
 from dra_operator.pacing import Clock
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_operator.watch.freshness import Freshness, on_node
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -94,6 +94,8 @@ class Stepper:
                 return
         for notice in step.notices:
             self._tell(concerned, notice)
+            if notice.is_for_pods:
+                self._tell_pods(claim, notice)
 
     async def _evict(self, claim: NodeClaim, step: Evict) -> float:
         blocked = [found for pod in step.pods if (found := await self._evict_pod(claim, pod)) is not None]
@@ -111,6 +113,15 @@ class Stepper:
             message = f"pod {pod.key} may not be evicted now: {found.why}"
             self._tell_once(claim, pod.metadata.uid, Told(reason=EVICTION_BLOCKED, message=message))
         return found
+
+    def _tell_pods(self, claim: NodeClaim, notice: Told) -> None:
+        """Leave the reason with the pods: their condition soon names the next NodeClaim, and this one is deleted."""
+        message = f"NodeClaim {claim.name}: {notice.message}"
+        for one in nominees_of(claim):
+            pod = Regarding(api_version="v1", kind="Pod", namespace=one.key.namespace, name=one.key.name, uid=one.uid)
+            self._recorder.tell(
+                EventMessage(regarding=pod, severity=EventType.WARNING, reason=notice.reason, message=message)
+            )
 
     def _tell_once(self, value: KubernetesObject, uid: str, notice: Told) -> None:
         if (uid, notice.reason) in self._told:
@@ -147,20 +158,12 @@ def is_irreversible(claim: NodeClaim, step: Step) -> bool:
 
 async def is_cache_current(freshness: Freshness, claim: NodeClaim, nodes: Iterable[Node]) -> bool:
     """Whether all has been seen that belongs to a NodeClaim with these nodes, as it is now. Raises `ApiError`."""
-    provider = claim.status.provider_id
-    if not provider:
+    if not claim.status.provider_id:
         return True
-    if claim.status.node_name:
-        is_seen = await freshness.has(NODES, claim.status.node_name)
-    else:
-        is_seen = await freshness.has_all(NODES, includes=lambda node: _provider_of(node) == provider)
+    is_seen = await freshness.has_node_of(claim)
     if not claim.metadata.is_deleting:
         is_seen = is_seen and await freshness.has_all(INSTANCE_TYPES)
     on_nodes = PODS if claim.metadata.is_deleting else SLICES
     for node in nodes:
         is_seen = is_seen and await freshness.has_all(on_nodes, on_node(node.name))
     return is_seen
-
-
-def _provider_of(node: Json) -> str:
-    return str((node.get("spec") or {}).get("providerID") or "")

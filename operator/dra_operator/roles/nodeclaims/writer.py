@@ -31,6 +31,7 @@ from dra_scheduling.wire import KubernetesObject, write_value
 EVICTIONS = RetryPolicy(backoff=Backoff(1.0, 10.0), longest_asked=10.0)
 MOST_REMEMBERED = 10_000
 ROW_FIELDS = {
+    Failure.LAUNCH: ("launchFailures", "launchRetryAfter", "launchFailedOfferings"),
     Failure.DEVICES: ("deviceFailures", "retryAfter", "deviceFailedOfferings"),
     Failure.REGISTRATION: ("registrationFailures", "registrationRetryAfter", "registrationFailedOfferings"),
 }
@@ -61,7 +62,8 @@ class StepWriter:
             node = await self._api.request("GET", path)
         except MissingError:
             return False
-        if node["metadata"]["uid"] != step.uid:
+        meta = node["metadata"]
+        if meta["uid"] != step.uid or step.resource_version not in {"", meta["resourceVersion"]}:
             return False
         patch = _node_patch(node, step)
         if patch is None:
@@ -83,6 +85,8 @@ class StepWriter:
         count, until, where = ROW_FIELDS[step.failure]
         offerings = [{"zone": one.zone, "capacityType": one.capacity_type} for one in step.offerings]
         status = {count: step.failures, until: step.retry_after or None, where: offerings or None}
+        if step.failure is Failure.LAUNCH:
+            status["launchFailureMessage"] = step.message or None
         await self._patch(INSTANCE_TYPES, value, {"status": status}, "status")
 
     async def show_type(self, value: InstanceType, status: InstanceTypeStatus) -> None:
@@ -176,9 +180,14 @@ class StepWriter:
 def _node_patch(node: Mapping[str, Any], step: ChangeNode) -> Json | None:
     metadata = node["metadata"]
     patch: dict[str, Any] = {}
-    labels = {key: value for key, value in step.labels.items() if (metadata.get("labels") or {}).get(key) != value}
+    has = metadata.get("labels") or {}
+    labels = {
+        key: value for key, value in {**step.default_labels, **has, **step.labels}.items() if has.get(key) != value
+    }
     if labels:
         patch["labels"] = labels
+    if step.annotations:
+        patch["annotations"] = step.annotations
     owners = metadata.get("ownerReferences") or []
     if step.owner is not None and step.owner.uid not in {one["uid"] for one in owners}:
         patch["ownerReferences"] = [*owners, write_value(step.owner)]

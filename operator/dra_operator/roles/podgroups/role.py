@@ -3,6 +3,8 @@
 from collections.abc import Callable, Coroutine, Iterable
 from http import HTTPStatus
 
+from msgspec.structs import replace
+
 from dra_kube.api import MERGE_PATCH, Json
 from dra_kube.errors import ApiError
 from dra_operator.api.events import EventMessage, EventType, Regarding
@@ -12,22 +14,32 @@ from dra_operator.roles.podgroups.workload_watch import WatchingApi, WorkloadWat
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay
+from dra_scheduling.grouping.pod_grouper import DERIVED_ANNOTATIONS, PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION
 from dra_scheduling.jobs.membership import is_relay
 from dra_scheduling.jobs.owner_kinds import watched_owners
 from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import PodGroup
-from dra_scheduling.wire import KubernetesObject, write, write_value
+from dra_scheduling.model.workload_descriptions import CONFIRMED_ANNOTATION, DESCRIPTION_ANNOTATION
+from dra_scheduling.model.workloads import OwnerObject
+from dra_scheduling.wire import KubernetesObject, read_as, write, write_value
+from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_minimums
 
 WORKERS = 8
 UPDATE_SECONDS = 0.5
-"""A group that exists is looked at this long after a change. That bounds the writes for an owner that flaps."""
+"""A group that exists is looked at this long after a change. That bounds the writes for an owner that flaps.
+
+Only the first change of an owner after a pause is written at once: until then, the pods that a scale-up adds count as
+surplus, and other members could be evicted in their place.
+"""
 WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff")
 """As in KAI, these fields of an existing group are not overwritten."""
+NO_POD = "no pod yet"
+ANNOTATIONS = (*DERIVED_ANNOTATIONS, CONFIRMED_ANNOTATION)
+MINIMUMS = ("minMember", "minSubGroup", "subGroups")
 
 
 class PodGroupsRole:
@@ -45,18 +57,27 @@ class PodGroupsRole:
         self._api, self._cache, self._tell, self._leadership = api, cache, tell, leadership
         kinds = watched_owners(settings.owner_kinds)
         self._grouper = PodGrouper(settings.scheduler_name, kinds)
-        self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._touch) for kind in kinds}
+        self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._owner_changed) for kind in kinds}
         self._queue: WorkQueue[JobKey] = WorkQueue("podgroups")
+        self._hurried: dict[JobKey, bool] = {}
+        """The groups that are to be looked at at once, and with False those that just have been."""
 
     def changed(self, value: KubernetesObject) -> None:
         """Take note of an object."""
-        self._touch([JobKey(*value.key)] if isinstance(value, PodGroup) else self._grouper.apply(value))
+        if isinstance(value, PodGroup):
+            self._grouper.set_stored(JobKey(*value.key), value)
+            self._touch([JobKey(*value.key)])
+        elif isinstance(value, OwnerObject):
+            self._owner_changed(self._grouper.apply(value))
+        else:
+            self._touch(self._grouper.apply(value))
         if (owner := value.metadata.controller) and (kind := self._grouper.kind_of(owner)):
             self._watches[kind].expect()
 
     def removed(self, value: KubernetesObject) -> None:
         """Take note that an object is gone."""
         if isinstance(value, PodGroup):
+            self._grouper.set_stored(JobKey(*value.key), None)
             # Mostly its pods are being collected, too, and then it is not to be created again.
             self._queue.add_in(JobKey(*value.key), UPDATE_SECONDS)
         for key in self._grouper.remove(value):
@@ -67,10 +88,15 @@ class PodGroupsRole:
         workers = (self._queue.work(self._reconcile) for _ in range(WORKERS))
         return (*(watch.run() for watch in self._watches.values()), *workers)
 
+    def problems(self) -> tuple[str, ...]:
+        """Return a line for each kind of workload that cannot be followed."""
+        return tuple(watch.problem for watch in self._watches.values() if watch.problem)
+
     def leadership_changed(self) -> None:
         """Begin or stop to write."""
         self._queue.clear()
-        self._touch(self._grouper.groups)
+        self._hurried.clear()
+        self._touch([*self._grouper.groups, *self._grouper.stored_groups])
 
     async def stop(self, seconds: float) -> None:
         """Finish the writes that are under way."""
@@ -83,51 +109,123 @@ class PodGroupsRole:
         for key in keys if self._leadership.is_leading else ():
             self._queue.add_in(key, 0.0 if self._stored(key) is None else UPDATE_SECONDS)
 
+    def _owner_changed(self, keys: Iterable[JobKey]) -> None:
+        for key in keys if self._leadership.is_leading else ():
+            is_first = self._hurried.setdefault(key, True)
+            self._queue.add_in(key, 0.0 if is_first or self._stored(key) is None else UPDATE_SECONDS)
+
     async def _reconcile(self, key: JobKey) -> None:
+        if self._hurried.pop(key, False):
+            self._hurried[key] = False
+            self._queue.add_in(key, UPDATE_SECONDS)
         unseen = self._grouper.unseen(key)
         # The queue cannot be corrected later, so the group waits until the watches have shown all of its owners.
-        if unseen is not None and await self._watches[unseen.kind].exists(unseen.key):
+        is_behind = unseen is not None and await self._watches[unseen.kind].exists(unseen.key)
+        if is_behind or (confirmed := await self._confirmed_for(key)) is None:
             self._queue.add_in(key, UPDATE_SECONDS)
             return
-        wanted = self._grouper.group(key) if self._leadership.is_leading else None
+        wanted = self._wanted(key, confirmed) if self._leadership.is_leading else None
         if isinstance(wanted, Ungroupable):
             self._warn(key, wanted)
         elif wanted is not None:
+            self._report_topology(key, wanted)
             try:
                 answer = await self._write(wanted, self._stored(key))
             except ApiError as error:
                 if error.code in {HTTPStatus.UNPROCESSABLE_ENTITY, HTTPStatus.FORBIDDEN}:
                     self._warn(key, Ungroupable(wanted.metadata.owner_references[0], str(error)))
                 raise
-            if answer and (lost := _managed(wanted)["spec"].keys() - answer.get("spec", {}).keys()):
-                problem = f"the installed CRD drops {', '.join(sorted(lost))}; upgrade it, or apply the one in crds/"
+            if answer and (lost := _lost(wanted, answer)):
+                problem = f"the installed CRD drops {', '.join(sorted(lost))}; upgrade it (`dra install --crds`)"
                 self._warn(key, Ungroupable(wanted.metadata.owner_references[0], problem))
 
+    async def _confirmed_for(self, key: JobKey) -> str | None:
+        """Return the UID of a pod that is no newer than what is known of the workload; None while the watch is behind.
+
+        The scheduler starts a gang only if that pod is among its members. So pods that return after an edit cannot be
+        placed by the group as it was before, however late the edit reaches this role, or the group the scheduler.
+        """
+        stored, members, source = self._stored(key), self._grouper.members(key), self._grouper.source(key)
+        known = "" if stored is None else stored.metadata.annotations.get(CONFIRMED_ANNOTATION, "")
+        if source is None or (stored is not None and not stored.is_managed):
+            return known
+        if not members or (known and any(pod.spec.node_name or pod.metadata.uid == known for pod in members)):
+            return known or NO_POD
+        oldest = min(members, key=lambda pod: pod.rank)
+        generation = await self._watches[source[0].kind].generation(source[0].key)
+        _, seen = self._grouper.source(key) or source
+        return oldest.metadata.uid if (generation or 0) <= seen else None
+
+    def _wanted(self, key: JobKey, confirmed: str) -> PodGroup | Ungroupable | None:
+        """Return the group as it should be. Of one without pods, only the description is kept up to date."""
+        group, notes = self._grouper.group(key), {CONFIRMED_ANNOTATION: confirmed} if confirmed else {}
+        if group is None and (description := self._grouper.description_without_pods(key)) is not None:
+            group, notes[DESCRIPTION_ANNOTATION] = self._stored(key), description
+        if not isinstance(group, PodGroup):
+            return group
+        return replace(group, metadata=replace(group.metadata, annotations=group.metadata.annotations | notes))
+
+    def _report_topology(self, key: JobKey, wanted: PodGroup) -> None:
+        for asked in self._grouper.ignored_topology(wanted):
+            message = f"{key} does not honour the annotation {asked} of its pods; set the level on the workload"
+            self._tell_owner(key, wanted.metadata.owner_references[0], message)
+
     async def _write(self, wanted: PodGroup, stored: PodGroup | None) -> Json | None:
-        """Return the group as the server has stored it, None if there was nothing to write."""
+        """Return the group as the server has stored it, None if there was nothing to write.
+
+        The CRD of KAI 0.14 refuses a `minMember` of 0 and prunes `minSubGroup`. An annotation carries them then.
+        """
+        is_carried = stored is not None and CARRIED_ANNOTATION in stored.metadata.annotations
+        try:
+            answer = await self._send(wanted, stored, is_carried=is_carried)
+        except ApiError as error:
+            if is_carried or error.code != HTTPStatus.UNPROCESSABLE_ENTITY or "minMember" not in error.message:
+                raise
+            return await self._send(wanted, stored, is_carried=True)
+        if answer and _least_subgroups(kept := read_as(PodGroup, answer)) != _least_subgroups(wanted):
+            return await self._send(wanted, kept, is_carried=True)
+        return answer
+
+    async def _send(self, wanted: PodGroup, stored: PodGroup | None, *, is_carried: bool) -> Json | None:
         if stored is None:
             path = POD_GROUPS.collection_path(wanted.key.namespace)
-            return None if is_empty_relay(wanted) else await self._api.request("POST", path, write(wanted))
+            body = with_carried_minimums(write(wanted)) if is_carried else write(wanted)
+            return None if is_empty_relay(wanted) else await self._api.request("POST", path, body)
         patch = _merge_patch(_managed(stored), _managed(wanted))
-        if patch and stored.is_managed:
-            return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
-        return None
+        if not patch or not stored.is_managed:
+            return None
+        if is_carried:
+            whole, metadata = with_carried_minimums(_managed(wanted)), patch.setdefault("metadata", {})
+            patch["spec"] = patch.get("spec", {}) | {name: whole["spec"].get(name) for name in MINIMUMS}
+            text = whole["metadata"]["annotations"].get(CARRIED_ANNOTATION)
+            metadata["annotations"] = metadata.get("annotations", {}) | {CARRIED_ANNOTATION: text}
+        return await self._api.request("PATCH", POD_GROUPS.object_path(wanted.key), patch, content_type=MERGE_PATCH)
 
     def _warn(self, key: JobKey, why: Ungroupable) -> None:
-        owner = why.owner
+        self._tell_owner(key, why.owner, f"{key} cannot be written: {why.problem}")
+
+    def _tell_owner(self, key: JobKey, owner: OwnerReference, message: str) -> None:
         regarding = Regarding(
             api_version=owner.api_version, kind=owner.kind, namespace=key.namespace, name=owner.name, uid=owner.uid
         )
-        message = f"{key} cannot be written: {why.problem}"
         self._tell(EventMessage(regarding=regarding, severity=EventType.WARNING, reason=WARNING, message=message))
 
 
 def _managed(group: PodGroup) -> Json:
     """Return the part of a group that this role keeps up to date."""
     spec = {name: value for name, value in write_value(group.spec).items() if name not in LEFT_TO_USERS}
-    segments = {SEGMENTS_ANNOTATION: group.metadata.annotations.get(SEGMENTS_ANNOTATION)}
+    annotations = {name: group.metadata.annotations.get(name) for name in ANNOTATIONS}
     labels = OwnerTerms.of(group.metadata).relayed_labels if is_relay(group.metadata) else {}
-    return {"metadata": {"annotations": segments, "labels": labels}, "spec": spec}
+    return {"metadata": {"annotations": annotations, "labels": labels}, "spec": spec}
+
+
+def _least_subgroups(group: PodGroup) -> list[int | None]:
+    return [group.spec.min_sub_group, *(one.min_sub_group for one in group.spec.sub_groups)]
+
+
+def _lost(wanted: PodGroup, answer: Json) -> set[str]:
+    """Return the fields of the spec that the server has not stored."""
+    return set(_managed(wanted)["spec"].keys() - _managed(read_as(PodGroup, answer))["spec"].keys())
 
 
 def _merge_patch(before: Json, after: Json) -> Json:

@@ -1,15 +1,16 @@
 """Watches one custom kind for as long as its CRD exists. Kopf cannot: it looks for kinds only at its start."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import Protocol
 from urllib.parse import quote
 
-from dra_kube.api import JSON, Api, Json
+from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_operator.logs import log
-from dra_operator.watch.freshness import list_pages
+from dra_operator.watch.following import LISTED, METADATA, RECONNECT_SECONDS, follow_collection
+from dra_operator.watch.following import WatchingApi as WatchingApi  # noqa: PLC0414  exported
+from dra_operator.watch.watches import BLIND_CHECKS
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind
@@ -17,18 +18,8 @@ from dra_scheduling.model.ids import ObjectKey
 
 ABSENT_SECONDS = 30.0
 """How often a kind that is not served is looked for. A pod of that kind cuts the wait short."""
-RECONNECT_SECONDS = 1.0
-METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 
 _log = log("podgroups")
-
-
-class WatchingApi(Api, Protocol):
-    """An API server that can be watched."""
-
-    def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
-        """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
-        ...
 
 
 class WorkloadWatch:
@@ -41,6 +32,9 @@ class WorkloadWatch:
         self._accept = JSON if kind.grouped_by is GroupedBy.SPEC else METADATA
         self._needed = asyncio.Event()
         self._is_served = False
+        self._failures = 0
+        self.problem = ""
+        """Why the kind cannot be followed, once that has failed again without a list in between."""
 
     def expect(self) -> None:
         """Look for the kind now if it was not served, since an object of it seems to exist."""
@@ -48,14 +42,18 @@ class WorkloadWatch:
 
     async def exists(self, key: ObjectKey) -> bool:
         """Ask the server for a workload that the watch has not shown. Raises `ApiError`."""
+        return await self.generation(key) is not None
+
+    async def generation(self, key: ObjectKey) -> int | None:
+        """Ask the server for the generation of a workload; None if it does not exist. Raises `ApiError`."""
         kind = self._kind
         for version in kind.versions:
             path = f"/apis/{kind.group}/{version}/namespaces/{key.namespace}/{kind.plural}/{quote(key.name, safe='')}"
             with suppress(MissingError):
-                await self._api.request("GET", path, accept=METADATA.format(""))
+                found = await self._api.request("GET", path, accept=METADATA.format(""))
                 self.expect()
-                return True
-        return False
+                return int(found.get("metadata", {}).get("generation", 0))
+        return None
 
     async def run(self) -> None:
         """List and watch until cancelled."""
@@ -75,39 +73,31 @@ class WorkloadWatch:
                 continue
             except ApiError as error:
                 _log.warning("a workload kind cannot be watched", kind=self._kind.kind, error=str(error))
+                self._failures += 1
+                if self._failures >= BLIND_CHECKS:
+                    self.problem = f"{self._kind.plural}.{self._kind.group}: its list fails: {error}"
                 return False
             return True
         if self._is_served:
             _log.info("stopped watching a workload kind", kind=self._kind.kind)
-        self._is_served = False
+        self._is_served, self._failures, self.problem = False, 0, ""
         self._keep_only(set())
         return False
 
     async def _follow(self, api_version: str) -> None:
-        path = f"/apis/{api_version}/{self._kind.plural}"
-        version = await self._list(path, api_version)
-        if not self._is_served:
-            _log.info("watching a workload kind", kind=self._kind.kind, version=api_version)
-        self._is_served = True
-        while version:
-            async for event in self._api.watch(path, version, accept=self._accept.format("")):
-                raw = event["object"]
-                # After an error, which is mostly an expired version, the server ends the watch.
-                version = "" if event["type"] == "ERROR" else raw["metadata"]["resourceVersion"]
-                if event["type"] in {"ADDED", "MODIFIED"}:
-                    self._take(raw, api_version)
-                elif event["type"] == "DELETED":
-                    self._touch(self._grouper.set_workload(self._key(raw), None))
-            await asyncio.sleep(RECONNECT_SECONDS)
-
-    async def _list(self, path: str, api_version: str) -> str:
-        listed = set()
-        async for page in list_pages(self._api, path, self._accept.format("List")):
-            for raw in page.get("items") or ():
-                listed.add(self._key(raw))
+        listed: set[WorkloadKey] | None = set()
+        async for event, raw in follow_collection(self._api, f"/apis/{api_version}/{self._kind.plural}", self._accept):
+            if event == LISTED:
+                self._keep_only(listed or set())
+                if not self._is_served:
+                    _log.info("watching a workload kind", kind=self._kind.kind, version=api_version)
+                self._is_served, self._failures, self.problem, listed = True, 0, "", None
+            elif event == "DELETED":
+                self._touch(self._grouper.set_workload(self._key(raw), None))
+            else:
                 self._take(raw, api_version)
-        self._keep_only(listed)
-        return str(page["metadata"]["resourceVersion"])
+                if listed is not None:
+                    listed.add(self._key(raw))
 
     def _key(self, raw: Json) -> WorkloadKey:
         return WorkloadKey(self._kind, ObjectKey(raw["metadata"].get("namespace", ""), raw["metadata"]["name"]))

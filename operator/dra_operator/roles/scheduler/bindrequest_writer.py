@@ -11,7 +11,7 @@ from dra_binder.turns import Turns
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
 from dra_operator.logs import log
-from dra_operator.roles.scheduler.stored_request import StoredRequest
+from dra_operator.roles.scheduler.stored_request import InstalledCrd, StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
@@ -19,6 +19,7 @@ from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.kept_queue import with_kept_queue
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
@@ -65,6 +66,7 @@ class BindRequestWriter:
         self._reports = reports
         self._backoff_limit = backoff_limit
         self._gpu = gpu
+        self._crd = InstalledCrd()
         self._may_write = may_write
         self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
@@ -91,7 +93,7 @@ class BindRequestWriter:
         await self._write_member(assignment, _GroupWrites(1))
 
     async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
-        stored = StoredRequest(self._api, assignment.pod.key)
+        stored = StoredRequest(self._api, assignment.pod.key, self._crd)
         try:
             result = WriteResult.DROPPED if writes.is_incomplete else await self._put(assignment, writes, stored)
         except BaseException:
@@ -107,6 +109,7 @@ class BindRequestWriter:
 
     async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
         pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id, self._gpu)
+        wanted = with_kept_queue(wanted, assignment.queue)
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
         try:
             async with self._turns.at(pod.key):

@@ -10,12 +10,15 @@ from dra_operator.metrics import (
     DISRUPTION_SECONDS,
     DISRUPTIONS,
     IN_FLIGHT,
+    JOB_WAIT_SECONDS,
     NOMINATED_PODS,
     OUTCOMES,
     PLAN_SECONDS,
     QUEUE,
     VICTIMS_IN_VAIN,
 )
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.loop import Backlog
 from dra_scheduling.cycle.reporter import Phase, SilentReporter
@@ -73,3 +76,13 @@ def measure(backlog: Backlog) -> None:
     QUEUE.labels("held").set(backlog.held)
     QUEUE.labels("planned").set(backlog.planned)
     IN_FLIGHT.set(backlog.in_flight)
+
+
+def measure_waits(placed: Sequence[BindGroup], now: float) -> None:
+    """Observe how long the jobs have waited that get their places now; a gang's surplus is no job of its own."""
+    for group in placed:
+        first = group.members[0]
+        created = min(seconds_of(member.pod.metadata.creation_timestamp) for member in group.members)
+        if created and not first.follows:
+            # The API server's clock may be ahead of ours.
+            JOB_WAIT_SECONDS.labels(first.queue).observe(max(now - created, 0.0))

@@ -28,6 +28,7 @@ from dra_scheduling.cycle.group_reports import (
     pod_group_status,
 )
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
+from dra_scheduling.jobs.reached_minimums import REACHED
 from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.claim_releases import RELEASE_REQUESTED, releases_text
 from dra_scheduling.model.conditions import Condition
@@ -46,7 +47,7 @@ PASSING_SECONDS = 5.0
 REWRITE_SECONDS = 10.0
 """New figures under the same reason wait this long."""
 WRITERS = 4
-"""Several, because the API server can time out on one group with thousands of subgroups."""
+"""Several, because the API server takes seconds over one group with thousands of subgroups."""
 EVICTORS = 4
 Group = PodGroup | KubernetesGroup
 
@@ -68,6 +69,8 @@ class GroupWriter:
         self._unread = UnreadGroups(api, may_write)
         self._reports: dict[JobKey, GroupReport] = {}
         self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
+        # Apart, so that no job waits for the status of the thousands of groups below a CompositePodGroup.
+        self._outdated_children: WorkQueue[JobKey] = WorkQueue("groups")
         self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
         self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
         self._releases: dict[ObjectKey, ReleaseRequest] = {}
@@ -78,6 +81,7 @@ class GroupWriter:
         return [
             self._unread.run(),
             *(self._outdated.work(self._write) for _ in range(WRITERS)),
+            *(self._outdated_children.work(self._write) for _ in range(WRITERS)),
             self._unrequested.work(self._request_release),
             *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
         ]
@@ -88,10 +92,11 @@ class GroupWriter:
             before = self._reports.pop(key, None)
             if report is None:
                 self._outdated.forget(key)
+                self._outdated_children.forget(key)
             else:
                 self._reports[key] = report
                 if report != before:
-                    self._outdated.add_in(key, _patience(before, report))
+                    self._queue_of(key).add_in(key, _patience(before, report))
 
     def refused(self, conditions: Iterable[PodCondition]) -> None:
         """Take note of pods that wait, for the sake of groups that no watch shows."""
@@ -101,7 +106,7 @@ class GroupWriter:
     def take_over(self) -> None:
         """Write what the last leader has left unwritten, once this one has had time to decide."""
         for key in self._reports:
-            self._outdated.add_in(key, PASSING_SECONDS)
+            self._queue_of(key).add_in(key, PASSING_SECONDS)
 
     def evict(self, gangs: Iterable[StaleGang]) -> None:
         """Try once to evict each pod. The scheduler decides anew about those that stay."""
@@ -129,6 +134,11 @@ class GroupWriter:
             return self._cache.get(CompositePodGroup, name)
         return self._cache.get(PodGroup, name) if key.kind == POD_GROUP else self._cache.get(KubernetesPodGroup, name)
 
+    def _queue_of(self, key: JobKey) -> WorkQueue[JobKey]:
+        group = self._group(key)
+        is_child = isinstance(group, KubernetesGroup) and group.spec.parent_composite_pod_group_name
+        return self._outdated_children if is_child else self._outdated
+
     async def _write(self, key: JobKey) -> None:
         report, group, now = self._reports.get(key), self._group(key), time_of(time.time())
         if report is None or group is None or group.metadata.uid != report.uid or not self._may_write():
@@ -155,7 +165,9 @@ class GroupWriter:
         """Record an Event for each new reason. A group that starts without having waited gets none."""
         before = {one.type: one.reason for one in group.status.conditions}
         for one in conditions:
-            if one.reason == before.get(one.type, SCHEDULED) or one.reason in PASSING_REASONS - {INCOMPLETE}:
+            if one.reason == before.get(one.type, SCHEDULED) or one.reason in {REACHED, *PASSING_REASONS} - {
+                INCOMPLETE
+            }:
                 continue
             severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated"} else EventType.WARNING
             self._event(group, severity, one.reason, one.message)
@@ -189,6 +201,8 @@ class GroupWriter:
 def _patience(before: GroupReport | None, report: GroupReport) -> float:
     """Return for how many seconds the write of a changed report may wait."""
     if before is not None and (before.stale, before.disruption) != (report.stale, report.disruption):
+        return 0.0
+    if before is not None and before.reached not in {None, report.reached}:
         return 0.0
     if report.scheduled.reason in PASSING_REASONS:
         return PASSING_SECONDS

@@ -17,6 +17,7 @@ from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, REQUESTED_DRIVERS
+from dra_scheduling.model.formats import NOMINATED_PODS_VERSION
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
@@ -144,7 +145,9 @@ class NodeClaimWriter:
                 "uid": current.metadata.uid,
                 "resourceVersion": current.metadata.resource_version,
                 "annotations": {
-                    name: annotations[name] for name in (NOMINATED_PODS, REQUESTED_DRIVERS) if name in annotations
+                    name: annotations[name]
+                    for name in (NOMINATED_PODS, NOMINATED_PODS_VERSION, REQUESTED_DRIVERS)
+                    if name in annotations
                 },
             }
         }

@@ -88,7 +88,7 @@ class PlainPodBinder:
             return Gone("the node no longer exists")
         unsettled = partial(self._unsettled, assignment)
         ports = DirectPorts(pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled)
-        return await DirectBind(ports, pod, assignment.node).run(self._attempts)
+        return await DirectBind(ports, pod, assignment.node, assignment.queue).run(self._attempts)
 
     def _has_node(self, assignment: Assignment) -> bool:
         return self._cache.get(Node, ObjectKey("", assignment.node)) is not None

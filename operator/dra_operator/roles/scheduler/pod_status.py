@@ -19,12 +19,13 @@ from dra_operator.logs import log
 from dra_operator.metrics import PENDING
 from dra_operator.pacing import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
+from dra_scheduling.cycle.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.messages import NOMINATED
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
-UNSCHEDULABLE = "Unschedulable"
-NOT_MARKED = "NotScheduled"
+NOT_MARKED = NOT_SCHEDULED
 # The API server itself says so, in its own words.
 GATED = "SchedulingGated"
 # Whoever makes claims from templates says in Events of its own why it could not.
@@ -84,25 +85,29 @@ class PodStatusWriter:
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
 
-    def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = ()) -> None:
-        """Take note of what a cycle decided about a pod. `unmarked` are UIDs of pods that autoscalers are to ignore."""
+    def decided(self, outcome: Outcome | Nominated, unmarked: Container[str] = (), shown: str = UNSCHEDULABLE) -> None:
+        """Take note of what a cycle decided about a pod.
+
+        `shown` is the reason for a pod that no node takes. `unmarked` are UIDs of pods that autoscalers are to ignore.
+        """
         if isinstance(outcome, Assignment):
             self.forget(outcome.pod.metadata.uid)
             return
         if isinstance(outcome, Nominated):
-            self._nominated(outcome)
+            self._nominated(outcome, shown)
             return
         reason = outcome.reasons[0].reason if outcome.reasons else type(outcome).__name__
         if isinstance(outcome, Waiting):
             told = self._tell(outcome.pod, reason, outcome.message, summary=reason, patience=PASSING_SECONDS)
             told.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
         else:
-            shown = NOT_MARKED if outcome.pod.metadata.uid in unmarked else UNSCHEDULABLE
-            told = self._tell(outcome.pod, shown, outcome.message, summary=reason)
+            if shown == UNSCHEDULABLE and outcome.pod.metadata.uid in unmarked:
+                shown = NOT_MARKED
+            told = self._tell(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
             self._event(told, FAILED_SCHEDULING)
 
-    def _nominated(self, outcome: Nominated) -> None:
-        told = self._tell(outcome.pod, UNSCHEDULABLE, outcome.message, summary=NOMINATED, node=outcome.node)
+    def _nominated(self, outcome: Nominated, shown: str) -> None:
+        told = self._tell(outcome.pod, shown, outcome.message, summary=NOMINATED, node=outcome.node)
         # What the condition says already, an earlier process has told.
         if outcome.message != told.nominated and not self._says_so(told):
             self._recorder.tell(
@@ -177,16 +182,19 @@ class PodStatusWriter:
         else:
             PENDING.labels(told.summary).dec()
         PENDING.labels(summary).inc()
+        changes_hands = {told.reason, reason} == {UNSCHEDULABLE, WAITING_FOR_NODE}
         told.pod, told.reason, told.message, told.summary = pod, reason, message, summary
         told.has_event_to_come = False
         if node != told.node:
             told.former_node, told.node = told.node, node
             self._hurry(told)
+        elif changes_hands:
+            self._hurry(told)
         self._enqueue(told)
         return told
 
     def _hurry(self, told: _Told) -> None:
-        """Write without the pause of the messages, because autoscalers read the nomination."""
+        """Write without the pause of the messages, because autoscalers read the nomination and the reason."""
         told.write_after = self._clock()
         self._queued.discard(told.pod.metadata.uid)
         self._enqueue(told)

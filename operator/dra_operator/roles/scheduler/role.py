@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
 
 from dra_kube.api import Api
@@ -10,13 +10,17 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
 from dra_operator.api.leases import Leadership
-from dra_operator.api_resources import POD_GROUPS
+from dra_operator.api_resources import HOLD_SETS, POD_GROUPS
+from dra_operator.logs import log
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
-from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
+from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
+from dra_operator.roles.scheduler.default_queue_writer import DefaultQueueWriter
 from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
+from dra_operator.roles.scheduler.eviction_record_writer import EvictionRecordWriter
 from dra_operator.roles.scheduler.group_sampler import GroupSampler
 from dra_operator.roles.scheduler.group_writer import GroupWriter
+from dra_operator.roles.scheduler.hold_writer import HoldWriter
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
 from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
@@ -28,6 +32,7 @@ from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.charges.gpu_setting import gpu_named
+from dra_scheduling.cycle.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.loop import SchedulingLoop
@@ -41,6 +46,13 @@ from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+from dra_scheduling.provisioning.who_provisions import (
+    UNSCHEDULABLE,
+    WAITING_FOR_NODE,
+    karpenter_pools,
+    reason_beside_karpenter,
+)
+from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
@@ -85,15 +97,26 @@ class SchedulerRole:
         self._loop = asyncio.get_running_loop()
         self._leadership_news = asyncio.Event()
         # What others make may be talked about; making it beside them would give every pod two nodes.
-        groups = frozenset((OWN_GROUP,)) if settings.nodeclaims is NodeClaimsMode.OWN else None
+        groups = frozenset((OWN_GROUP,)) if settings.nodeclaims.creates else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
         loop = _loop(_loop_settings(settings, groups, served), ClockDeadlines(clock), self._recording)
         self._queues = QueueWriter(api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over))
+        self._default_queue = DefaultQueueWriter(api, settings.default_queue, may_write=lambda: leadership.is_leading)
         self._groups = GroupWriter(
             api, cache, recorder.tell, served=served, may_write=lambda: self._leads_in(self._taken_over)
         )
+        self._cluster, self._creates = loop.cluster, settings.nodeclaims.creates
+        self._is_beside_karpenter = False
+        self._autoscalers = AutoscalerDemand(loop.cluster)
+        self._evictions = EvictionRecordWriter(
+            api, cache, recorder.tell, served=served, may_write=lambda: leadership.is_leading
+        )
+        self._holds = HoldWriter(api, cache, may_write=lambda: leadership.is_leading and HOLD_SETS in served)
+        self._stored_holds = loop.cluster.stored_holds
+        if HOLD_SETS not in served:
+            log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
+        self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit))
-        queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._thread = SchedulingThread(
             loop,
             clock=steady_wall_clock(),
@@ -101,7 +124,7 @@ class SchedulerRole:
                 ask_level=lambda: self._call(self._level_wanted.set),
                 deliver=self._deliver,
                 failed=lambda error: self._call(failed, f"the scheduling thread ended: {error!r}"),
-                sample=lambda now: min(queue_sampler.run(now), self._group_sampler.run(now)),
+                sample=self._sample,
             ),
         )
         self._status = PodStatusWriter(api, recorder, cache, clock=clock, may_write=lambda: leadership.is_leading)
@@ -154,7 +177,8 @@ class SchedulerRole:
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
         writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
-        return (self._tell_level(), self._tell_leadership(), self._status.run(), *writers)
+        writers += [*self._holds.jobs(), self._default_queue.run()]
+        return (self._tell_level(), self._tell_leadership(), self._status.run(), self._evictions.run(), *writers)
 
     def leadership_changed(self) -> None:
         """Begin or stop to decide."""
@@ -169,7 +193,7 @@ class SchedulerRole:
         if self._thread.is_alive():
             self._thread.inbox.put(Stop())
             await asyncio.to_thread(self._thread.join, seconds)
-        has_ended = await binds
+        has_ended, _ = await asyncio.gather(binds, self._holds.finish(seconds))
         is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
         self._leadership.may_hand_over = has_ended and is_revoked
         if self._recording is not None and not self._thread.is_alive():
@@ -197,6 +221,7 @@ class SchedulerRole:
             self._leadership_news.clear()
             term = self._term
             if self._leadership.is_leading:
+                await self._default_queue.take_over()
                 await self._takeover.run()
             if self._leads_in(term):
                 self._taken_over = term
@@ -206,17 +231,36 @@ class SchedulerRole:
     def _leads_in(self, term: int) -> bool:
         return term == self._term and self._leadership.is_leading
 
+    def _sample(self, now: float) -> float:
+        """Read on the scheduling thread what is written besides decisions; return when to do so again."""
+        if outdated := self._stored_holds.take_outdated():
+            self._call(self._holds.submit, outdated)
+        return min(self._queue_sampler.run(now), self._group_sampler.run(now))
+
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
-        self._call(self._decided, decisions, self._group_sampler.unmarked(decisions))
+        beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, time.monotonic())
+        unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
+        self._call(self._decided, decisions, unmarked, self._reasons(decisions))
         self._group_sampler.decided(decisions)
 
-    def _decided(self, decisions: Decisions, unmarked: frozenset[str]) -> None:
+    def _reasons(self, decisions: Decisions) -> dict[str, str]:
+        """Return by UID the reasons that say who brings the node; none in a cluster without Karpenter's pools."""
+        self._is_beside_karpenter = bool(karpenter_pools(self._cluster))
+        return {
+            one.pod.metadata.uid: reason_beside_karpenter(self._cluster, one, creates=self._creates)
+            for one in decisions.conditions
+            if self._is_beside_karpenter and not isinstance(one, Waiting)
+        }
+
+    def _decided(self, decisions: Decisions, unmarked: frozenset[str], reasons: Mapping[str, str]) -> None:
+        measure_waits(decisions.bind_groups, time.time())
+        self._evictions.submit(decisions)
         self._groups.evict(decisions.stale)
         self._groups.request_releases(decisions.releases)
         self._groups.refused(decisions.conditions)
         for outcome in decisions.outcomes:
-            self._status.decided(outcome, unmarked)
+            self._status.decided(outcome, unmarked, reasons.get(outcome.pod.metadata.uid, UNSCHEDULABLE))
         for promised in decisions.withdrawn_promises:
             self._writer.withdraw(promised)
         for group in (*decisions.bind_groups, *decisions.promises):
@@ -241,8 +285,9 @@ class SchedulerRole:
 
     def _node_claim_written(self, order: NodeClaimOrder, result: WriteResult) -> None:
         if result is WriteResult.DONE:
+            shown = WAITING_FOR_NODE if self._is_beside_karpenter else UNSCHEDULABLE
             for nominated in order.nominated:
-                self._status.decided(nominated)
+                self._status.decided(nominated, shown=shown)
         self._thread.inbox.put(NodeClaimWrite(order.claim.name, result))
 
     def _order_refused(self, order: NodeClaimOrder, message: str) -> None:
@@ -269,24 +314,28 @@ def _loop_settings(
         max_seconds=settings.batch_max_seconds,
         is_trial=settings.nodeclaims is NodeClaimsMode.PLAN,
         gate_seconds=settings.gate_timeout_seconds,
+        minds_karpenter=settings.nodeclaims.creates,
     )
-    removes_nodes = settings.nodeclaims is NodeClaimsMode.OWN and settings.disruption
+    removes_nodes = settings.nodeclaims.creates and settings.disruption
     return SchedulerSettings(
         scheduler_names=settings.scheduler_name,
         features=settings.feature_gates,
         node_class_groups=groups,
+        delegates=settings.nodeclaims is NodeClaimsMode.KARPENTER,
         cooldown_seconds=settings.cooldown_seconds,
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         profile=settings.scoring,
         # Without the CRD nobody could create the groups that pods would wait for.
         grouping=Grouping.WATCHED if settings.grouping and POD_GROUPS in served else Grouping.OFF,
+        replacement_seconds=settings.replacement_seconds,
         staleness_seconds=settings.staleness_seconds,
         eviction=EvictionSettings(
             mode=settings.eviction,
             prefer=settings.prefer,
             budgets=settings.budgets,
             consolidation=settings.pod_consolidation,
+            brake=settings.eviction_brake,
         ),
         gpu=gpu_named(settings.gpu),
         topology_args=TopologyArgs(
@@ -294,6 +343,6 @@ def _loop_settings(
             ignore_preferred_terms_of_existing_pods=settings.ignore_preferred_terms_of_existing_pods,
             default_constraints=default_constraints_of(settings.default_spread),
         ),
-        plan=plans if settings.nodeclaims in {NodeClaimsMode.OWN, NodeClaimsMode.PLAN} else None,
+        plan=plans if settings.nodeclaims.creates or plans.is_trial else None,
         disruption_seconds=settings.disruption_interval_seconds if removes_nodes else None,
     )

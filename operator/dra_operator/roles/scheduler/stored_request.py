@@ -14,13 +14,16 @@ from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.logs import log
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.wire import InvalidObjectError, read_as, write
+from dra_scheduling.wire.carried_fields import with_carried_decision
 
 WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2), at_once=(ConflictError, MissingError))
 ESSENTIAL_FIELDS = {
     "promise": "promise",
     "gang": "gang",
     "group_claims": "groupClaims",
+    "extended_resource_claim_allocation": "extendedResourceClaimAllocation",
     "volume_bindings": "volumeBindings",
     "node_allocatable_resource_claim_statuses": "nodeAllocatableResourceClaimStatuses",
 }
@@ -29,13 +32,24 @@ ESSENTIAL_FIELDS = {
 _log = log("bindrequests")
 
 
+class InstalledCrd:
+    """What the answers of the API server have shown of the BindRequest CRD."""
+
+    __slots__ = ("may_prune",)
+
+    def __init__(self) -> None:
+        self.may_prune = True
+        """False while it is known to be ours. Until then, an annotation repeats what KAI's would prune."""
+
+
 class StoredRequest:
     """Writes with retries; every method raises `ApiError` in the end. `is_in_doubt` once a write got no answer."""
 
-    __slots__ = ("_api", "_key", "is_in_doubt")
+    __slots__ = ("_api", "_crd", "_key", "is_in_doubt")
 
-    def __init__(self, api: Api, key: ObjectKey) -> None:
+    def __init__(self, api: Api, key: ObjectKey, crd: InstalledCrd | None = None) -> None:
         self._api = api
+        self._crd = crd or InstalledCrd()
         self._key = key
         self.is_in_doubt = False
 
@@ -65,7 +79,7 @@ class StoredRequest:
         await retry(attempt, WRITES, asyncio.sleep)
 
     async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
-        if found is not None and found.pod_uid == wanted.pod_uid:
+        if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
             if found.metadata.is_deleting:
                 raise ConflictError("replace bindrequest", 409, reason="Conflict", message="it is being deleted")
             if found.phase != FAILED and found.spec.promise is None:
@@ -83,11 +97,14 @@ class StoredRequest:
         return True
 
     async def _send(self, method: str, path: str, request: BindRequest) -> None:
+        body = with_carried_decision(write(request)) if self._crd.may_prune else write(request)
         try:
-            answer = await self._api.request(method, path, write(request))
+            answer = await self._api.request(method, path, body)
         except UnclearError:
             self.is_in_doubt = True
             raise
+        # KAI's CRDs have no podUID.
+        self._crd.may_prune = not answer.get("spec", {}).get("podUID")
         sent = [field for field in ESSENTIAL_FIELDS if getattr(request.spec, field)]
         if not sent:
             return
@@ -127,4 +144,4 @@ def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
         labels={**found.metadata.labels, **wanted.metadata.labels},
         owner_references=wanted.metadata.owner_references,
     )
-    return BindRequest(metadata=metadata, spec=spec)
+    return with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))

@@ -13,7 +13,7 @@ from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import BIND_REQUESTS, NODE_CLAIMS, PODS
 from dra_operator.logs import log
-from dra_operator.settings import NodeClaimsMode, Settings
+from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import list_metadata
 from dra_operator.watch.session import version_of
@@ -43,7 +43,7 @@ class Takeover:
 
     async def run(self) -> None:
         """Return when it is safe to decide, or when this replica has stopped leading."""
-        if self._settings.nodeclaims is NodeClaimsMode.OWN:
+        if self._settings.nodeclaims.creates:
             await self._learn_node_claims()
         if not self._settings.leader_elect:
             # The process has only just listed everything.

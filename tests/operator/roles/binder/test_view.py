@@ -63,7 +63,7 @@ def world() -> World:
     return World()
 
 
-def foreign(name: str, *containers: Container, **rest: Any) -> Pod:  # noqa: ANN401
+def foreign(name: str, *containers: Container, **rest: Any) -> Pod:
     value = pod(name, *containers, **rest)
     return msgspec.structs.replace(value, spec=msgspec.structs.replace(value.spec, scheduler_name="default-scheduler"))
 

@@ -5,7 +5,7 @@ from collections.abc import Mapping
 import pytest
 from msgspec.structs import replace
 
-from dra_operator.roles.kwok.instances import LaunchableTypes
+from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.objects import address, node_of
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
 from dra_scheduling.model.instancetypes import InstanceType

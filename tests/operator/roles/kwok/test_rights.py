@@ -60,7 +60,7 @@ def test_nothing_is_asked_for_where_there_are_no_node_claims() -> None:
 
 
 def test_the_page_lists_every_annotation() -> None:
-    page = (ROOT / "docs/node-provisioning.md").read_text()
+    page = (ROOT / "docs/nodes/setup.md").read_text()
     table = page.partition("### Faults and pauses")[2].partition("\n## ")[0]
 
     assert re.findall(r"^\| `([a-z-]+)` \|", table, re.MULTILINE) == list(READERS)

@@ -1,10 +1,12 @@
 """Machines for NodeClaims, from the launch to the end, over a server that may fail."""
 
+import asyncio
 import itertools
 from collections.abc import Callable
 
 import pytest
 
+from dra_kube.api import Json
 from dra_kube.errors import ApiError, ConflictError, UnclearError
 from dra_operating.machines import (
     LEASES,
@@ -18,6 +20,7 @@ from dra_operating.machines import (
     nth_write,
     writes_to,
 )
+from dra_operator.roles.kwok.provider import FakeProvider
 
 CLAIM = f"{NODE_CLAIMS}/n"
 NODE = f"{NODES}/n"
@@ -251,6 +254,39 @@ async def test_others_node_claims_nodes_and_pods_are_left_alone() -> None:
         await machines.until(lambda: True)
 
     assert machines.server.writes == []
+
+
+async def test_a_node_that_comes_up_after_its_node_claim_has_gone_is_removed() -> None:
+    machines = Machines()
+    machines.instance_type(count=0)
+    machines.claim()
+    async with machines.role():
+        await machines.until(lambda: machines.get(NODE))
+        late = machines.get(NODE)
+        machines.end_claim()
+        await machines.until(lambda: is_gone(machines))
+        machines.server.patch(CLAIM, {"metadata": {"finalizers": []}})
+        machines.server.delete(CLAIM)
+        machines.server.put(NODE, late)
+        await machines.until(lambda: not machines.get(NODE))
+
+
+async def test_a_new_node_claim_of_an_old_name_is_launched_once_the_old_node_is_seen_to_go() -> None:
+    machines = Machines()
+    machines.instance_type(count=0)
+    machines.claim()
+    async with machines.role():
+        await machines.until(lambda: machines.get(NODE))
+    machines.claim()
+    gone: list[Json] = []
+    seen, machines.server.removed = machines.server.removed, gone.append
+    async with machines.role(), asyncio.timeout(FakeProvider.list_seconds / 2):
+        await machines.until(lambda: gone)
+        for one in gone:
+            seen(one)
+        await machines.until(lambda: machines.get(NODE))
+
+    assert list(machines.get(NODE)["metadata"]["annotations"].values()) == [machines.get(CLAIM)["metadata"]["uid"]]
 
 
 async def test_an_error_on_one_node_does_not_stop_the_others() -> None:

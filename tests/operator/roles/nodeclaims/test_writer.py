@@ -183,3 +183,11 @@ async def test_a_pod_of_the_same_name_is_neither_evicted_nor_deleted(server: Req
     assert await StepWriter(server, ManualClock()).evict(pod("p")) is None
     await StepWriter(server, ManualClock()).end(pod("p"))
     assert POD in server.objects
+
+
+async def test_a_label_that_the_cloud_has_set_meanwhile_stays(server: RequestsInMemory) -> None:
+    node(server, labels={"zone": "theirs"})
+    step = ChangeNode(name="n1", uid="uid-n1", default_labels={"zone": "ours", "type": "ours"})
+
+    assert await StepWriter(server, ManualClock()).change_node(step)
+    assert server.objects[NODE]["metadata"]["labels"] == {"zone": "theirs", "type": "ours"}

@@ -4,7 +4,9 @@ import asyncio
 from collections.abc import AsyncIterator
 
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
+from dra_kube.errors import ApiError
+from dra_operating.api import ApiInMemory, Fault
+from dra_operating.loop import running
 from dra_operator.roles.podgroups.workload_watch import WorkloadWatch
 from dra_operator.watch.freshness import PAGE
 from dra_scheduling.grouping.pod_grouper import PodGrouper
@@ -41,3 +43,29 @@ async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
     task.cancel()
 
     assert states == ["a", "ab", "abc", "bc", "c", ""]
+
+
+class MuteApi(ApiInMemory):
+    """Watches end without an event, and from the first one on two lists fail."""
+
+    async def watch(self, path: str, version: str, *, accept: str = "") -> AsyncIterator[Json]:
+        self.faults += [Fault(verb="get", path=r"/v1/mpijobs\?limit", error=ApiError("list", 500))] * 2
+        nothing: list[Json] = []
+        for event in nothing:
+            yield event
+
+
+async def test_a_mute_watch_whose_lists_fail_is_a_problem_until_one_works() -> None:
+    api = MuteApi()
+    api.put(LIST, {"metadata": {}, "items": []})
+    watch = WorkloadWatch(api, MPI, PodGrouper(frozenset()), lambda _: None)
+
+    async def until(*, has_problem: bool) -> str:
+        while bool(watch.problem) is not has_problem:
+            watch.expect()
+            await asyncio.sleep(0.05)
+        return watch.problem
+
+    async with running(watch.run()), asyncio.timeout(60):
+        assert (await until(has_problem=True)).startswith("mpijobs.kubeflow.org: its list fails: ")
+        await until(has_problem=False)

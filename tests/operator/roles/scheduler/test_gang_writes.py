@@ -5,12 +5,14 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
+from dra_binding.world import special
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, UnclearError
 from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import running, settle
 from dra_operating.objects import at
+from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
@@ -18,12 +20,16 @@ from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.model.bindrequests import PREEMPT, BindPromise, BindRequest, GroupClaims, Victim, VolumeBinding
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as, write
+from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_decision
 from dra_scheduling.wire.guarded_fields import GUARD, GUARDED_ANNOTATION
 
 ALONE = Assignment(pod=pod("a"), node="n1")
 PROMISED = replace(ALONE, promise=BindPromise(reason=PREEMPT, victims=(Victim("default", "v", "uid-v"),)))
 GANG = tuple(Assignment(pod=pod(name), node="n1", gang=tuple("abc")) for name in "abc")
-NOT_IN_KAI = frozenset({"podUID", "promise", "gang", "groupClaims", "volumeBindings", "decision"})
+WITH_DEVICES = replace(ALONE, extended=special("gpu-0"), volumes=(VolumeBinding("data"),))
+NOT_IN_KAI = frozenset(
+    {"podUID", "promise", "gang", "groupClaims", "volumeBindings", "decision", "extendedResourceClaimAllocation"}
+)
 
 
 class Server(ApiInMemory):
@@ -136,6 +142,7 @@ async def test_a_withdrawal_follows_the_write_and_takes_only_a_promise(
         ("gang", replace(ALONE, follows="b")),
         ("groupClaims", replace(ALONE, group_claims=GroupClaims("g", "uid-g", ("c",)))),
         ("volumeBindings", replace(ALONE, volumes=(VolumeBinding("data"),))),
+        ("extendedResourceClaimAllocation", replace(WITH_DEVICES, volumes=())),
     ],
 )
 async def test_a_lost_field_is_named_and_its_request_deleted(world: World, field: str, assignment: Assignment) -> None:
@@ -153,3 +160,49 @@ def test_a_request_that_lost_its_promise_keeps_the_claim_that_binders_refuse(ann
     sent["metadata"]["annotations"][GUARDED_ANNOTATION] = annotation
 
     assert [entry.name for entry in read_as(BindRequest, sent).spec.resource_claim_allocations] == [GUARD]
+
+
+@pytest.mark.parametrize("assignment", [WITH_DEVICES, replace(WITH_DEVICES, promise=PROMISED.promise)])
+async def test_devices_and_volumes_outlast_a_crd_that_prunes_them(world: World, assignment: Assignment) -> None:
+    world.api.pruned = NOT_IN_KAI
+
+    assert await world.write(assignment) == {"a": "Done"}
+    assert [one.spec for one in world.requests()] == [replace(bind_request(assignment).spec, pod_uid="")]
+
+
+@pytest.mark.parametrize(("pruned", "carrying"), [(frozenset(), "a"), (NOT_IN_KAI, "ab")])
+async def test_nothing_is_repeated_once_the_crd_is_known_to_be_ours(
+    world: World, pruned: frozenset[str], carrying: str
+) -> None:
+    world.api.pruned = pruned
+    for name in "ab":
+        await world.write(replace(WITH_DEVICES, pod=pod(name)))
+
+    stored = [one["metadata"] for one in world.api.objects.values()]
+    assert [one["name"] for one in stored if CARRIED_ANNOTATION in one.get("annotations", {})] == list(carrying)
+
+
+@pytest.mark.parametrize("change", [{"decision": 1}, {"selectedNode": "n2"}])
+def test_the_annotation_of_an_earlier_decision_is_ignored(change: Json) -> None:
+    sent = with_carried_decision(write(bind_request(WITH_DEVICES)))
+    sent["spec"] = write(bind_request(ALONE))["spec"] | change
+
+    assert read_as(BindRequest, sent).spec.extended_resource_claim_allocation is None
+
+
+@pytest.mark.parametrize("text", ["", "[]", '{"podName": 3}'])
+def test_an_annotation_that_cannot_be_read_leaves_the_spec(text: str) -> None:
+    sent = with_carried_decision(write(bind_request(WITH_DEVICES)))
+    sent["metadata"]["annotations"][CARRIED_ANNOTATION] = text
+
+    assert read_as(BindRequest, sent) == bind_request(WITH_DEVICES)
+
+
+async def test_a_failed_request_that_names_another_pod_makes_way(world: World) -> None:
+    bad = write(bind_request(ALONE)) | {"status": {"phase": "Failed"}}
+    bad["spec"]["podName"] = "typo"
+    world.api.put(BIND_REQUESTS.object_path(ALONE.pod.key), bad)
+
+    assert await world.write(ALONE) == {"a": "Done"}
+    # The CRD does not let podName change.
+    assert world.api.verbs() == ["create", "delete", "create"]

@@ -45,11 +45,11 @@ class Sampled:
 @pytest.mark.parametrize(
     ("group", "pods", "reasons"),
     [
-        ({"min": 2}, {"runs": "n"}, "Scheduled"),
+        ({"min": 2}, {"runs": "n"}, "Scheduled MinimumReached"),
         ({"min": 2}, {}, "GangBeingBound"),
         ({"min": 2}, {"cpu": 3}, "GangDoesNotFit"),
         ({"min": 2**31 - 1}, {}, "GangIncomplete"),
-        ({"min": 3}, {"runs": "n"}, "GangIncomplete BelowMinimum"),
+        ({"min": 3}, {"runs": "n"}, "GangIncomplete BelowMinimum MinimumReached"),
         ({"min": 2}, {"namespace": "other"}, "NoPods"),
         ({"min": 2, "required": "rack"}, {}, "TopologyUnknown"),
         ({"subgroups": {"a": {"parent": "b"}, "b": {"parent": "a"}}}, {}, "PodGroupInvalid"),

@@ -231,3 +231,11 @@ async def test_many_pods_are_told_at_a_bounded_rate(world: World) -> None:
     await world.run()
 
     assert sum(path.endswith("/status") for _, path, _ in world.api.calls) == 50
+
+
+async def test_a_pod_over_the_limit_of_its_queue_asks_no_autoscaler_for_a_node(world: World) -> None:
+    reason = FoldedReason(reason="OverLimit", message="3 > 2", nodes=0)
+
+    await world.decide(Unschedulable(pod=pod("p"), message="3 > 2", reasons=(reason,), wake=ClusterEvent.CHARGES))
+
+    assert [one["reason"] for one in world.conditions()] == ["OverLimit"]

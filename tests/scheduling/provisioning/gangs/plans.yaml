@@ -108,3 +108,67 @@ pods: {p: {group: g, wants: [r], count: 3}}
   pods: {p: {group: g, count: 3, claims: [c]}}
   makes: [one z2]
   bound: 3
+- name: nodes that could become a large type do not use up the limit
+  pools: {default: {limits: {cpu: 64}}}
+  types: {small: {cpu: 4, devices: {a: 1}}, large: {cpu: 48, devices: {a: 1}, price: 4}}
+  groups: {g: {min: 3}}
+  makes: [small, small, small]
+  bound: 3
+- name: only a size between the smallest and the largest stays within both limits
+  pools: {default: {limits: {cpu: 40, nodes: 2}}}
+  types: {s: {cpu: 4, devices: {a: 1}}, m: {cpu: 16, devices: {a: 2}, price: 2}, l: {cpu: 40, devices: {a: 3}, price: 3}}
+  groups: {g: {min: 4}}
+  pods: {p: {<<: *three, count: 4}}
+  makes: [m, m]
+  bound: 4
+- name: a gang that no size brings within the limit gets nothing
+  pools: {default: {limits: {cpu: 11}}}
+  types: {small: {cpu: 4, devices: {a: 1}}, large: {cpu: 8, devices: {a: 1}}}
+  groups: {g: {min: 3}}
+  says: its limits are reached
+  makes: []
+- name: the first member does not tie the others by affinity to a rack that cannot grow
+  pools: {default: {labels: {rack: b}}}
+  nodes: {a1: {labels: {rack: a}}}
+  slices: [{node: a1, pool: a1, devices: [d0]}]
+  groups: {g: {min: 3}}
+  pods: {p: {<<: *three, labels: {app: x}, affinity: [{by: rack, of: {app: [x]}}]}}
+  makes: [one b, one b, one b]
+  bound: 3
+- name: free room in the rack that can grow is used
+  pools: {default: {labels: {rack: b}}}
+  nodes: {a1: {labels: {rack: a}}, b1: {labels: {rack: b}}}
+  slices: [{node: a1, pool: a1, devices: [d0]}, {node: b1, pool: b1, devices: [d0]}]
+  groups: {g: {min: 3}}
+  pods: {p: {<<: *three, labels: {app: x}, affinity: [{by: rack, of: {app: [x]}}]}}
+  makes: [one b, one b]
+  bound: 3
+- name: members that need one host leave a small node alone
+  types: {four: {devices: {a: 4}}}
+  nodes: {a1: {labels: {kubernetes.io/hostname: a1}}}
+  slices: [{node: a1, pool: a1, devices: [d0]}]
+  groups: {g: {min: 3}}
+  pods: {p: {<<: *three, labels: {app: x}, affinity: [{by: host, of: {app: [x]}}]}}
+  makes: [four]
+  bound: 3
+- name: members that share a claim do not get it on a node that is too small for all
+  types: {big: {cpu: 16, devices: {a: 1}}}
+  nodes: {a1: {cpu: 2}}
+  slices: [{node: a1, pool: a1, devices: [d0]}]
+  groups: {g: {min: 3}}
+  claims: {shared: [r]}
+  pods: {p: {group: g, claims: [shared], count: 3}}
+  makes: [big z1]
+  bound: 3
+- name: an early member gives back the only node that a later one can use
+  nodes: {a1: {labels: {disk: fast}}}
+  slices: [{node: a1, pool: a1, devices: [d0]}]
+  groups: {g: {min: 2}}
+  pods: {p: {group: g, wants: [r], cpu: 2}, q: {group: g, wants: [r], selector: {disk: fast}}}
+  makes: [one]
+  bound: 2
+- name: a gang gets the small nodes where they are cheaper
+  types: {one: {devices: {a: 1}}, four: {devices: {a: 4}, price: 5}}
+  groups: {g: {min: 3}}
+  makes: [one, one, one]
+  bound: 3

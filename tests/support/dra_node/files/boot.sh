@@ -5,7 +5,8 @@ folder=$1
 files=$(dirname "$0")
 
 # Programs of the node use their default paths, which are short enough for sockets wherever FOLDER is.
-mount -t tmpfs -o mode=755 tmpfs /run
+# Without --no-mtab, mount would first create the machine's /run/mount.
+mount --no-mtab -t tmpfs -o mode=755 tmpfs /run
 mkdir -p /run/cdi /run/node /run/programs /run/sysctl "$folder/lib" "$folder/log" "$folder/reports"
 cp "$files/containerd.toml" "$files/veth-cni" "$folder"
 install -D -t "$folder/lib/cni-config" "$files/network.conflist"

@@ -1,0 +1,1 @@
+"""Reaching a cluster as kubectl does, for the operator and `dra`: `dra_access.connection.connect` is the way in."""

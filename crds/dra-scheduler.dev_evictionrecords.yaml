@@ -1,0 +1,81 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: evictionrecords.dra-scheduler.dev
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: dra-scheduler.dev
+  scope: Namespaced
+  names:
+    kind: EvictionRecord
+    listKind: EvictionRecordList
+    plural: evictionrecords
+    singular: evictionrecord
+    categories: [dra-scheduler]
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      additionalPrinterColumns:
+        - {name: Kind, type: string, jsonPath: .spec.job.kind}
+        - {name: Job, type: string, jsonPath: .spec.job.name}
+        - {name: Spared Until, type: string, jsonPath: .spec.sparedUntil}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+      schema:
+        openAPIV3Schema:
+          description: The recent evictions of one job. The scheduler writes it. Deleting it ends the job's pause.
+          type: object
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              properties:
+                job:
+                  description: The group, else the controller of the pods, else the pod.
+                  type: object
+                  properties:
+                    apiVersion: {type: string}
+                    kind: {type: string}
+                    name: {type: string}
+                    uid: {type: string}
+                evictions:
+                  description: When the job was evicted, within an hour of the last time.
+                  type: array
+                  items: {type: string, format: date-time}
+                pauses:
+                  description: How many times in a row the job has been spared.
+                  type: integer
+                  minimum: 0
+                sparedSince:
+                  description: Pods that have started since then are spared.
+                  type: string
+                  format: date-time
+                sparedUntil:
+                  description: When the last pause ends.
+                  type: string
+                  format: date-time
+                underWay:
+                  description: An eviction that is decided and not complete.
+                  type: object
+                  properties:
+                    time:
+                      description: When it was decided.
+                      type: string
+                      format: date-time
+                    units:
+                      description: The UIDs of pods that go together. Once one of them has gone, the others follow.
+                      type: array
+                      items:
+                        type: array
+                        items: {type: string}
+                    counts:
+                      description: Whether it is still to be added to evictions.
+                      type: boolean
+                revision:
+                  description: Grows with each change, so that the scheduler can tell an older state from its own.
+                  type: integer
+                  format: int64
+                  minimum: 0

@@ -1,0 +1,269 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: nodeclaims.karpenter.sh
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: karpenter.sh
+  scope: Cluster
+  names:
+    kind: NodeClaim
+    listKind: NodeClaimList
+    plural: nodeclaims
+    singular: nodeclaim
+    categories: [karpenter]
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Type
+          type: string
+          jsonPath: .metadata.labels.node\.kubernetes\.io/instance-type
+        - name: Capacity
+          type: string
+          jsonPath: .metadata.labels.karpenter\.sh/capacity-type
+        - name: Zone
+          type: string
+          jsonPath: .metadata.labels.topology\.kubernetes\.io/zone
+        - name: Node
+          type: string
+          jsonPath: .status.nodeName
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: ImageID
+          type: string
+          jsonPath: .status.imageID
+          priority: 1
+        - name: ID
+          type: string
+          jsonPath: .status.providerID
+          priority: 1
+        - name: NodePool
+          type: string
+          jsonPath: .metadata.labels.karpenter\.sh/nodepool
+          priority: 1
+        - name: NodeClass
+          type: string
+          jsonPath: .spec.nodeClassRef.name
+          priority: 1
+        - name: Drifted
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Drifted")].status
+          priority: 1
+        - name: Consolidatable
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Consolidatable")].status
+          priority: 1
+        - name: Disruption
+          type: string
+          jsonPath: .status.conditions[?(@.type=="DisruptionReason")].reason
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          description: 'A node that is wanted, until it is there and for as long as it lives.'
+          type: object
+          required: [spec]
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              description: What is wanted; it never changes.
+              type: object
+              required: [nodeClassRef, requirements]
+              x-kubernetes-validations:
+                - message: spec is immutable
+                  rule: self == oldSelf
+              properties:
+                nodeClassRef:
+                  description: Who makes the nodes, and by which of its classes. Here that is group
+                    dra-scheduler.dev, kind InstanceType. The name picks the InstanceTypes whose label
+                    dra-scheduler.dev/node-class has this value, and all that have no such label.
+                  type: object
+                  required: [group, kind, name]
+                  properties:
+                    group:
+                      type: string
+                      minLength: 1
+                      pattern: ^[^/]*$
+                    kind: {type: string, minLength: 1}
+                    name: {type: string, minLength: 1}
+                requirements:
+                  description: What the labels of the node may be.
+                  type: array
+                  maxItems: 100
+                  items:
+                    type: object
+                    required: [key, operator]
+                    properties:
+                      key:
+                        description: The label.
+                        type: string
+                        maxLength: 316
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                        x-kubernetes-validations:
+                          - message: 'label domain "kubernetes.io" is restricted'
+                            rule: >-
+                              self in ["beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type",
+                              "beta.kubernetes.io/os", "failure-domain.beta.kubernetes.io/region",
+                              "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
+                              "kubernetes.io/os", "node.kubernetes.io/windows-build",
+                              "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
+                              "node.kubernetes.io/instance-type"] ||
+                              self.find("^([^/]+)").endsWith("node.kubernetes.io") ||
+                              self.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
+                              !self.find("^([^/]+)").endsWith("kubernetes.io")
+                          - message: 'label domain "k8s.io" is restricted'
+                            rule: >-
+                              self.find("^([^/]+)").endsWith("kops.k8s.io") ||
+                              !self.find("^([^/]+)").endsWith("k8s.io")
+                          - message: 'label domain "karpenter.sh" is restricted'
+                            rule: >-
+                              self in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||
+                              !self.find("^([^/]+)").endsWith("karpenter.sh")
+                          - message: 'label "kubernetes.io/hostname" is restricted'
+                            rule: >-
+                              self != "kubernetes.io/hostname"
+                      operator:
+                        description: How the label's value relates to the values; Gt, Lt, Gte and Lte compare whole
+                          numbers.
+                        type: string
+                        enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt, Gte, Lte]
+                      values:
+                        type: array
+                        x-kubernetes-list-type: atomic
+                        items:
+                          type: string
+                          maxLength: 63
+                          pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                      minValues:
+                        description: How many different values have to remain possible.
+                        type: integer
+                        minimum: 1
+                        maximum: 50
+                  x-kubernetes-validations:
+                    - message: requirements with operator 'In' must have a value defined
+                      rule: self.all(x, x.operator != 'In' || (has(x.values) && x.values.size() != 0))
+                    - message: requirements with operator 'Gt', 'Lt', 'Gte' or 'Lte' must have a single whole number,
+                        0 or more
+                      rule: >-
+                        self.all(x, !(x.operator in ['Gt', 'Lt', 'Gte', 'Lte']) ||
+                        (has(x.values) && x.values.size() == 1 && x.values[0].matches('^[0-9]{1,18}$')))
+                    - message: requirements with 'minValues' must have at least that many values
+                      rule: self.all(x, x.operator != 'In' || !has(x.minValues) || x.values.size() >= x.minValues)
+                taints:
+                  description: Taints that the node keeps.
+                  type: array
+                  items:
+                    type: object
+                    required: [key, effect]
+                    properties:
+                      key:
+                        type: string
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                      value:
+                        type: string
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                      effect:
+                        type: string
+                        enum: [NoSchedule, PreferNoSchedule, NoExecute]
+                      timeAdded: {type: string, format: date-time}
+                startupTaints:
+                  description: Taints that the node has at first and that somebody takes away; pods need not tolerate
+                    them.
+                  type: array
+                  items:
+                    type: object
+                    required: [key, effect]
+                    properties:
+                      key:
+                        type: string
+                        minLength: 1
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                      value:
+                        type: string
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                      effect:
+                        type: string
+                        enum: [NoSchedule, PreferNoSchedule, NoExecute]
+                      timeAdded: {type: string, format: date-time}
+                expireAfter:
+                  description: How long a node lives, counted from its creation, or Never.
+                  type: string
+                  default: 720h
+                  pattern: ^(([0-9]+(s|m|h))+|Never)$
+                terminationGracePeriod:
+                  description: How long a node that is to go waits for its pods. It overrules their own grace periods,
+                    PodDisruptionBudgets and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
+                  type: string
+                  pattern: ^([0-9]+(s|m|h))+$
+                resources:
+                  type: object
+                  properties:
+                    requests:
+                      description: What the node has to have at least.
+                      type: object
+                      additionalProperties:
+                        anyOf:
+                          - {type: integer}
+                          - {type: string}
+                        x-kubernetes-int-or-string: true
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+            status:
+              description: What has become of it.
+              type: object
+              properties:
+                nodeName: {type: string}
+                providerID: {type: string}
+                imageID: {type: string}
+                capacity:
+                  type: object
+                  additionalProperties:
+                    anyOf:
+                      - {type: integer}
+                      - {type: string}
+                    x-kubernetes-int-or-string: true
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                allocatable:
+                  type: object
+                  additionalProperties:
+                    anyOf:
+                      - {type: integer}
+                      - {type: string}
+                    x-kubernetes-int-or-string: true
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                lastPodEventTime:
+                  description: When a pod was last placed on the node or left it.
+                  type: string
+                  format: date-time
+                conditions:
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime]
+                    properties:
+                      type:
+                        type: string
+                        maxLength: 316
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      status:
+                        type: string
+                        enum: ['True', 'False', Unknown]
+                      reason:
+                        type: string
+                        maxLength: 1024
+                        pattern: ^([A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?|)$
+                      message: {type: string, maxLength: 32768}
+                      lastTransitionTime: {type: string, format: date-time}
+                      observedGeneration: {type: integer, format: int64, minimum: 0}

@@ -1,0 +1,357 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: nodepools.karpenter.sh
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: karpenter.sh
+  scope: Cluster
+  names:
+    kind: NodePool
+    listKind: NodePoolList
+    plural: nodepools
+    singular: nodepool
+    categories: [karpenter]
+  versions:
+    - name: v1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+        scale:
+          specReplicasPath: .spec.replicas
+          statusReplicasPath: .status.nodes
+      additionalPrinterColumns:
+        - name: NodeClass
+          type: string
+          jsonPath: .spec.template.spec.nodeClassRef.name
+        - name: Nodes
+          type: string
+          jsonPath: .status.resources.nodes
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Weight
+          type: integer
+          jsonPath: .spec.weight
+          priority: 1
+        - name: CPU
+          type: string
+          jsonPath: .status.resources.cpu
+          priority: 1
+        - name: Memory
+          type: string
+          jsonPath: .status.resources.memory
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          description: 'Nodes that may be made, how many, and when they may be taken away again.'
+          type: object
+          required: [spec]
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              required: [template]
+              x-kubernetes-validations:
+                - message: a NodePool cannot change between a fixed size (replicas) and one that follows the pods
+                  rule: has(self.replicas) == has(oldSelf.replicas)
+                - message: with replicas, only limits.nodes is supported
+                  rule: "!has(self.replicas) || !has(self.limits) || self.limits.all(name, name == 'nodes')"
+                - message: with replicas, weight is not supported
+                  rule: "!has(self.replicas) || !has(self.weight)"
+              properties:
+                template:
+                  description: What the pool's NodeClaims start from.
+                  type: object
+                  required: [spec]
+                  properties:
+                    metadata:
+                      type: object
+                      properties:
+                        annotations:
+                          type: object
+                          additionalProperties: {type: string}
+                        labels:
+                          type: object
+                          maxProperties: 100
+                          additionalProperties:
+                            type: string
+                            maxLength: 63
+                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                          x-kubernetes-validations:
+                            - message: 'label domain "kubernetes.io" is restricted'
+                              rule: >-
+                                self.all(x, x in ["beta.kubernetes.io/arch",
+                                "beta.kubernetes.io/instance-type", "beta.kubernetes.io/os",
+                                "failure-domain.beta.kubernetes.io/region",
+                                "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
+                                "kubernetes.io/os", "node.kubernetes.io/windows-build",
+                                "topology.kubernetes.io/region", "topology.kubernetes.io/zone"] ||
+                                x.find("^([^/]+)").endsWith("node.kubernetes.io") ||
+                                x.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
+                                !x.find("^([^/]+)").endsWith("kubernetes.io"))
+                            - message: 'label domain "k8s.io" is restricted'
+                              rule: >-
+                                self.all(x, x.find("^([^/]+)").endsWith("kops.k8s.io") ||
+                                !x.find("^([^/]+)").endsWith("k8s.io"))
+                            - message: 'label domain "karpenter.sh" is restricted'
+                              rule: >-
+                                self.all(x, x in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||
+                                !x.find("^([^/]+)").endsWith("karpenter.sh"))
+                            - message: 'label "karpenter.sh/nodepool" is restricted'
+                              rule: >-
+                                self.all(x, x != "karpenter.sh/nodepool")
+                            - message: 'label "kubernetes.io/hostname" is restricted'
+                              rule: >-
+                                self.all(x, x != "kubernetes.io/hostname")
+                    spec:
+                      type: object
+                      required: [nodeClassRef, requirements]
+                      properties:
+                        nodeClassRef:
+                          description: Who makes the nodes, and by which of its classes. Here that is group
+                            dra-scheduler.dev, kind InstanceType. The name picks the InstanceTypes whose label
+                            dra-scheduler.dev/node-class has this value, and all that have no such label.
+                          type: object
+                          required: [group, kind, name]
+                          properties:
+                            group:
+                              type: string
+                              minLength: 1
+                              pattern: ^[^/]*$
+                            kind: {type: string, minLength: 1}
+                            name: {type: string, minLength: 1}
+                          x-kubernetes-validations:
+                            - message: nodeClassRef.group is immutable
+                              rule: self.group == oldSelf.group
+                            - message: nodeClassRef.kind is immutable
+                              rule: self.kind == oldSelf.kind
+                        requirements:
+                          description: What the labels of the node may be.
+                          type: array
+                          maxItems: 100
+                          items:
+                            type: object
+                            required: [key, operator]
+                            properties:
+                              key:
+                                description: The label.
+                                type: string
+                                maxLength: 316
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                                x-kubernetes-validations:
+                                  - message: 'label domain "kubernetes.io" is restricted'
+                                    rule: >-
+                                      self in ["beta.kubernetes.io/arch", "beta.kubernetes.io/instance-type",
+                                      "beta.kubernetes.io/os", "failure-domain.beta.kubernetes.io/region",
+                                      "failure-domain.beta.kubernetes.io/zone", "kubernetes.io/arch",
+                                      "kubernetes.io/os", "node.kubernetes.io/windows-build",
+                                      "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
+                                      "node.kubernetes.io/instance-type"] ||
+                                      self.find("^([^/]+)").endsWith("node.kubernetes.io") ||
+                                      self.find("^([^/]+)").endsWith("node-restriction.kubernetes.io") ||
+                                      !self.find("^([^/]+)").endsWith("kubernetes.io")
+                                  - message: 'label domain "k8s.io" is restricted'
+                                    rule: >-
+                                      self.find("^([^/]+)").endsWith("kops.k8s.io") ||
+                                      !self.find("^([^/]+)").endsWith("k8s.io")
+                                  - message: 'label domain "karpenter.sh" is restricted'
+                                    rule: >-
+                                      self in ["karpenter.sh/capacity-type", "karpenter.sh/nodepool"] ||
+                                      !self.find("^([^/]+)").endsWith("karpenter.sh")
+                                  - message: 'label "karpenter.sh/nodepool" is restricted'
+                                    rule: >-
+                                      self != "karpenter.sh/nodepool"
+                                  - message: 'label "kubernetes.io/hostname" is restricted'
+                                    rule: >-
+                                      self != "kubernetes.io/hostname"
+                              operator:
+                                description: How the label's value relates to the values; Gt, Lt, Gte and Lte compare
+                                  whole numbers.
+                                type: string
+                                enum: [In, NotIn, Exists, DoesNotExist, Gt, Lt, Gte, Lte]
+                              values:
+                                type: array
+                                x-kubernetes-list-type: atomic
+                                items:
+                                  type: string
+                                  maxLength: 63
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                              minValues:
+                                description: How many different values have to remain possible.
+                                type: integer
+                                minimum: 1
+                                maximum: 50
+                          x-kubernetes-validations:
+                            - message: requirements with operator 'In' must have a value defined
+                              rule: self.all(x, x.operator != 'In' || (has(x.values) && x.values.size() != 0))
+                            - message: requirements with operator 'Gt', 'Lt', 'Gte' or 'Lte' must have a single whole
+                                number, 0 or more
+                              rule: >-
+                                self.all(x, !(x.operator in ['Gt', 'Lt', 'Gte', 'Lte']) ||
+                                (has(x.values) && x.values.size() == 1 && x.values[0].matches('^[0-9]{1,18}$')))
+                            - message: requirements with 'minValues' must have at least that many values
+                              rule: self.all(x, x.operator != 'In' || !has(x.minValues) || x.values.size() >=
+                                x.minValues)
+                        taints:
+                          description: Taints that the node keeps.
+                          type: array
+                          items:
+                            type: object
+                            required: [key, effect]
+                            properties:
+                              key:
+                                type: string
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                              value:
+                                type: string
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                              effect:
+                                type: string
+                                enum: [NoSchedule, PreferNoSchedule, NoExecute]
+                              timeAdded: {type: string, format: date-time}
+                        startupTaints:
+                          description: Taints that the node has at first and that somebody takes away; pods need not
+                            tolerate them.
+                          type: array
+                          items:
+                            type: object
+                            required: [key, effect]
+                            properties:
+                              key:
+                                type: string
+                                minLength: 1
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                              value:
+                                type: string
+                                pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*(\/))?([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]$
+                              effect:
+                                type: string
+                                enum: [NoSchedule, PreferNoSchedule, NoExecute]
+                              timeAdded: {type: string, format: date-time}
+                        expireAfter:
+                          description: How long a node lives, counted from its creation, or Never.
+                          type: string
+                          default: 720h
+                          pattern: ^(([0-9]+(s|m|h))+|Never)$
+                        terminationGracePeriod:
+                          description: How long a node that is to go waits for its pods. It overrules their own grace
+                            periods,
+                            PodDisruptionBudgets and karpenter.sh/do-not-disrupt. Unset, it waits as long as it takes.
+                          type: string
+                          pattern: ^([0-9]+(s|m|h))+$
+                disruption:
+                  description: When nodes may be taken away.
+                  type: object
+                  default: {consolidateAfter: 0s}
+                  properties:
+                    consolidateAfter:
+                      description: How long a node has to be without a change of its pods, or Never.
+                      type: string
+                      default: 0s
+                      pattern: ^(([0-9]+(s|m|h))+|Never)$
+                    consolidationPolicy:
+                      type: string
+                      default: WhenEmptyOrUnderutilized
+                      enum: [WhenEmpty, WhenEmptyOrUnderutilized, Balanced]
+                    budgets:
+                      description: How many nodes may be on their way out at once; of several budgets the tightest
+                        holds.
+                      type: array
+                      default: [{nodes: 10%}]
+                      maxItems: 50
+                      items:
+                        type: object
+                        required: [nodes]
+                        properties:
+                          nodes:
+                            description: A number, or a part of the pool's nodes.
+                            type: string
+                            default: 10%
+                            pattern: ^((100|[0-9]{1,2})%|[0-9]+)$
+                          reasons:
+                            description: What the budget is about; unset, everything.
+                            type: array
+                            items:
+                              type: string
+                              enum: [Underutilized, Empty, Drifted]
+                          schedule:
+                            description: When the budget begins to hold, as a cron line in UTC; unset, it always holds.
+                            type: string
+                            pattern: ^(@(annually|yearly|monthly|weekly|daily|midnight|hourly))|((.+)\s(.+)\s(.+)\s(.+)\s(.+))$
+                          duration:
+                            description: How long it holds from then on, in hours and minutes.
+                            type: string
+                            pattern: ^((([0-9]+(h|m))|([0-9]+h[0-9]+m))(0s)?)$
+                      x-kubernetes-validations:
+                        - message: "'schedule' must be set with 'duration'"
+                          rule: self.all(x, has(x.schedule) == has(x.duration))
+                limits:
+                  description: What all nodes of the pool together may have.
+                  type: object
+                  additionalProperties:
+                    anyOf:
+                      - {type: integer}
+                      - {type: string}
+                    x-kubernetes-int-or-string: true
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                weight:
+                  description: Pools of a higher weight go first; unset, it is 0.
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 100
+                replicas:
+                  description: A fixed number of nodes, whatever pods there are.
+                  type: integer
+                  format: int64
+                  minimum: 0
+            status:
+              type: object
+              properties:
+                resources:
+                  description: What all nodes of the pool together have.
+                  type: object
+                  additionalProperties:
+                    anyOf:
+                      - {type: integer}
+                      - {type: string}
+                    x-kubernetes-int-or-string: true
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                nodes:
+                  description: How many nodes there are.
+                  type: integer
+                  format: int64
+                nodeClassObservedGeneration:
+                  type: integer
+                  format: int64
+                conditions:
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [type]
+                  items:
+                    type: object
+                    required: [type, status, lastTransitionTime]
+                    properties:
+                      type:
+                        type: string
+                        maxLength: 316
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      status:
+                        type: string
+                        enum: ['True', 'False', Unknown]
+                      reason:
+                        type: string
+                        maxLength: 1024
+                        pattern: ^([A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?|)$
+                      message: {type: string, maxLength: 32768}
+                      lastTransitionTime: {type: string, format: date-time}
+                      observedGeneration: {type: integer, format: int64, minimum: 0}

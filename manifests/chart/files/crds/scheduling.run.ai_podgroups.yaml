@@ -1,0 +1,170 @@
+# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/use/migrating.md.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: podgroups.scheduling.run.ai
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: scheduling.run.ai
+  scope: Namespaced
+  names:
+    kind: PodGroup
+    listKind: PodGroupList
+    plural: podgroups
+    singular: podgroup
+    shortNames: [pg]
+    categories: [dra-scheduler]
+  versions:
+    - name: v2alpha2
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Queue, type: string, jsonPath: .spec.queue}
+        - {name: Min-Members, type: integer, jsonPath: .spec.minMember}
+        - {name: Min-Subgroups, type: integer, jsonPath: .spec.minSubGroup}
+        - {name: Status, type: string, jsonPath: '.status.conditions[?(@.type=="Scheduled")].reason'}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Priority-Class, type: string, jsonPath: .spec.priorityClassName, priority: 1}
+        - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Scheduled")].message', priority: 1}
+      schema:
+        openAPIV3Schema:
+          description: Pods that start together. They join by their owner or by the annotation pod-group-name.
+          type: object
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              x-kubernetes-validations:
+                - &one-minimum
+                  rule: '!(has(self.minMember) && has(self.minSubGroup))'
+                  message: minMember and minSubGroup exclude each other
+              properties:
+                minMember: &min-member
+                  description: No pod starts unless this many can. 1 if omitted; ignored where there are subgroups.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                minSubGroup: &min-subgroup
+                  description: How many direct subgroups must reach their minimum. All if omitted.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                queue:
+                  description: The Queue that is charged. default-queue if omitted.
+                  type: string
+                priorityClassName:
+                  description: If omitted or unknown, the group has the highest priority of its pods.
+                  type: string
+                preemptibility:
+                  description: If omitted, a group is preemptible below priority 100.
+                  type: string
+                  enum: [preemptible, non-preemptible]
+                topologyConstraint: &constraint
+                  description: Keeps the pods close together. A level is a node label of the Topology, or its alias.
+                  type: object
+                  properties:
+                    topology:
+                      description: The name of a Topology.
+                      type: string
+                    requiredTopologyLevel:
+                      description: All pods run in one domain of this level.
+                      type: string
+                    preferredTopologyLevel:
+                      description: All pods run in one domain of this level if one has room.
+                      type: string
+                subGroups:
+                  description: A tree of parts. A pod names its leaf in the label kai.scheduler/subgroup-name.
+                  type: array
+                  maxItems: 16384
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    # Otherwise managedFields lists every field of every subgroup, which each write of the status compares.
+                    x-kubernetes-map-type: atomic
+                    x-kubernetes-validations:
+                      - *one-minimum
+                      - rule: '!has(self.parent) || self.parent != self.name'
+                        message: a subgroup cannot be its own parent
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'
+                      parent:
+                        description: The subgroup that this one is part of.
+                        type: string
+                        maxLength: 253
+                      minMember: *min-member
+                      minSubGroup: *min-subgroup
+                      topologyConstraint: *constraint
+                preemptionDelay:
+                  description: How long the group waits before it may evict others, such as 5m.
+                  type: string
+                  pattern: '^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
+                stalenessGracePeriod:
+                  description: How long the group may run below its minimum before it is evicted. Negative is for ever.
+                  type: string
+                  pattern: '^-?(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
+                markUnschedulable:
+                  description: If false, refused pods do not get the reason Unschedulable, to which autoscalers react.
+                  type: boolean
+                schedulingBackoff:
+                  description: Accepted for KAI's sake. A group is tried again whenever a change could help it.
+                  type: integer
+                  format: int32
+                  enum: [-1, 1]
+            status:
+              type: object
+              properties:
+                conditions:
+                  description: Scheduled, and Stale while the group or a subgroup runs below its minimum.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      transitionID: {type: string}
+                      lastTransitionTime: {type: string, format: date-time}
+                schedulingConditions:
+                  description: Why the group waits, in the form that tools for KAI read.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      nodePool: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      transitionID: {type: string}
+                      lastTransitionTime: {type: string, format: date-time}
+                      reasons:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            reason: {type: string}
+                            message: {type: string}
+                            details: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                resourcesStatus:
+                  description: The group's part of its queue's figures.
+                  type: object
+                  properties:
+                    requested: &amounts
+                      type: object
+                      additionalProperties:
+                        x-kubernetes-int-or-string: true
+                        anyOf: [{type: integer}, {type: string}]
+                        pattern: '^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$'
+                    allocated: *amounts
+                    allocatedNonPreemptible: *amounts

@@ -1,0 +1,181 @@
+# Where KAI Scheduler is installed, keep its definition and skip this file: see docs/use/migrating.md.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: queues.scheduling.run.ai
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  group: scheduling.run.ai
+  scope: Cluster
+  names:
+    kind: Queue
+    listKind: QueueList
+    plural: queues
+    singular: queue
+    categories: [dra-scheduler]
+  versions:
+    - name: v2
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - {name: Parent, type: string, jsonPath: .spec.parentQueue}
+        - {name: Priority, type: integer, jsonPath: .spec.priority}
+        - {name: GPU-Quota, type: number, jsonPath: .spec.resources.gpu.quota}
+        - {name: Fair-Share, type: string, jsonPath: .status.fairShare.gpu}
+        - {name: Allocated, type: string, jsonPath: .status.allocated.gpu}
+        - {name: Requested, type: string, jsonPath: .status.requested.gpu}
+        - {name: Valid, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].status'}
+        - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+        - {name: Children, type: string, jsonPath: .status.childQueues, priority: 1}
+        - {name: DisplayName, type: string, jsonPath: .spec.displayName, priority: 1}
+        - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Valid")].message', priority: 1}
+      schema:
+        openAPIV3Schema:
+          description: A tenant's part of the cluster. Pods name their queue in the label kai.scheduler/queue.
+          type: object
+          x-kubernetes-validations:
+            - rule: '!has(self.spec) || !has(self.spec.parentQueue) || self.spec.parentQueue != self.metadata.name'
+              message: a queue cannot be its own parent
+          properties:
+            apiVersion: {type: string}
+            kind: {type: string}
+            metadata: {type: object}
+            spec:
+              type: object
+              properties:
+                displayName:
+                  description: A name for people. It has no effect.
+                  type: string
+                parentQueue:
+                  description: The queue whose share this one divides with its siblings. Pods run in leaf queues only.
+                  type: string
+                  maxLength: 253
+                priority:
+                  description: Siblings of higher priority get the surplus above the quotas first. 100 if omitted.
+                  type: integer
+                preemptMinRuntime:
+                  description: How long a job is safe from jobs of its own queue, such as 10m. Inherited if omitted.
+                  type: string
+                  pattern: &duration '^(0|(([0-9]+(\.[0-9]*)?|\.[0-9]+)(ns|us|µs|ms|s|m|h))+)$'
+                reclaimMinRuntime:
+                  description: How long a job is safe from this queue's siblings, such as 10m. Inherited if omitted.
+                  type: string
+                  pattern: *duration
+                resources:
+                  type: object
+                  properties:
+                    gpu:
+                      description: In devices. If omitted, the queue gets no GPUs.
+                      type: object
+                      properties: &terms
+                        quota:
+                          description: The guaranteed amount. -1 is unlimited; 0 if omitted.
+                          type: number
+                          x-kubernetes-validations: &amount
+                            - rule: double(self) == -1.0 || double(self) >= 0.0
+                              message: must be -1 (unlimited) or at least 0
+                        limit:
+                          description: The most that the queue may hold. -1 is unlimited; 0 if omitted.
+                          type: number
+                          x-kubernetes-validations: *amount
+                        overQuotaWeight:
+                          description: The queue's weight when the surplus is divided. 0 if omitted.
+                          type: number
+                          minimum: 0
+                    cpu:
+                      description: In millicores. Unrestricted if omitted.
+                      type: object
+                      properties: *terms
+                    memory:
+                      description: In units of 1,000,000 bytes. Unrestricted if omitted.
+                      type: object
+                      properties: *terms
+                deviceResources:
+                  description: Quotas of other devices, or of some of the GPUs, in devices.
+                  type: array
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    x-kubernetes-validations:
+                      - rule: "!(self.name in ['cpu', 'memory', 'gpu'])"
+                        message: cpu, memory and gpu belong in spec.resources
+                      - rule: has(self.deviceClasses) || !(has(self.capacity) || has(self.counter))
+                        message: capacity and counter need deviceClasses
+                    properties:
+                      name:
+                        description: The name of the resource. It means the same in all queues.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      deviceClasses:
+                        description: The DeviceClasses that count. May be omitted if another queue lists them.
+                        type: array
+                        minItems: 1
+                        maxItems: 32
+                        items: {type: string, minLength: 1, maxLength: 253}
+                      capacity:
+                        description: A share of a device counts the part of this capacity that it consumes.
+                        type: string
+                      counter:
+                        description: A partition counts the part of this shared counter that it consumes.
+                        type: string
+                      quota:
+                        description: The guaranteed amount. -1 is unlimited.
+                        type: number
+                        default: 0
+                        x-kubernetes-validations: *amount
+                      limit:
+                        description: The most that the queue may hold. -1 is unlimited.
+                        type: number
+                        default: -1
+                        x-kubernetes-validations: *amount
+                      overQuotaWeight:
+                        description: The queue's weight when the surplus is divided.
+                        type: number
+                        default: 1
+                        minimum: 0
+            status:
+              description: Figures include the queue's descendants. They are quantities of cores, bytes and devices.
+              type: object
+              properties:
+                childQueues:
+                  type: array
+                  items: {type: string}
+                allocated:
+                  description: What the queue is charged for.
+                  type: object
+                  additionalProperties: &quantity
+                    x-kubernetes-int-or-string: true
+                    anyOf: [{type: integer}, {type: string}]
+                    pattern: '^[+-]?([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$'
+                allocatedNonPreemptible:
+                  description: The part of the allocation that may not be evicted.
+                  type: object
+                  additionalProperties: *quantity
+                requested:
+                  description: The allocation plus what pending pods ask for.
+                  type: object
+                  additionalProperties: *quantity
+                fairShare:
+                  description: Up to here the queue may reclaim from others.
+                  type: object
+                  additionalProperties: *quantity
+                conditions:
+                  description: Valid, Orphan and OverQuota.
+                  type: array
+                  items:
+                    type: object
+                    required: [type, status]
+                    properties:
+                      type: {type: string}
+                      status: {type: string}
+                      reason: {type: string}
+                      message: {type: string}
+                      lastProbeTime: {type: string, format: date-time}
+                      lastTransitionTime: {type: string, format: date-time}

@@ -1,0 +1,150 @@
+{{/* The Deployment of `role`; with `bootstrap`, the replica of the scheduler that needs no scheduler. */}}
+{{- define "dra.deployment" -}}
+{{- $values := .root.Values -}}
+{{- $role := index $values.roles .role -}}
+{{- $pod := deepCopy $values.pod -}}
+{{- range $key, $value := $role.pod }}{{ $_ := set $pod $key $value }}{{ end -}}
+{{- if and (eq .role "cluster-api") $values.clusterApi.kubeconfigSecret -}}
+  {{- $volume := dict "name" "management-cluster" "secret" (dict "secretName" $values.clusterApi.kubeconfigSecret) -}}
+  {{- $mount := dict "name" "management-cluster" "mountPath" "/etc/management-cluster" "readOnly" true -}}
+  {{- $_ := set $pod "volumes" (append ($pod.volumes | default list) $volume) -}}
+  {{- $_ := set $pod "volumeMounts" (append ($pod.volumeMounts | default list) $mount) -}}
+{{- end -}}
+{{- $name := printf "dra-%s%s" .role (ternary "-bootstrap" "" .bootstrap) -}}
+{{- $selector := dict "app.kubernetes.io/name" "dra-scheduler" "app.kubernetes.io/component" (ternary "bootstrap" .role .bootstrap) -}}
+{{- $port := ternary $values.soleScheduler.httpPort 8080 .bootstrap -}}
+{{- $image := $values.image -}}
+{{- /* A number in a file of values is a float, which would print as 1.234567e+06. */ -}}
+{{- $tag := ternary (int64 $image.tag) $image.tag (kindIs "float64" $image.tag) | default .root.Chart.AppVersion -}}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "dra.metadata" (dict "name" $name "namespace" .root.Release.Namespace "labels" $selector) }}
+spec:
+  {{- if .bootstrap }}
+  # It competes for the same Lease as the other replicas of the scheduler, so it needs the same settings.
+  replicas: 1
+  # Two pods cannot share the host's port.
+  strategy:
+    type: Recreate
+  {{- else }}
+  replicas: {{ $role.replicas }}
+  {{- end }}
+  selector:
+    matchLabels:
+      {{- toYaml $selector | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- toYaml (merge (dict "app.kubernetes.io/part-of" "dra-scheduler") $selector ($pod.labels | default dict)) | nindent 8 }}
+      {{- with $pod.annotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      serviceAccountName: dra-{{ .role }}
+      {{- with $pod.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      {{- with $image.pullSecrets }}
+      imagePullSecrets:
+        {{- range . }}
+        - name: {{ toYaml . }}
+        {{- end }}
+      {{- end }}
+      {{- if .bootstrap }}
+      # A control-plane node of your cluster. A pod that names its node needs no scheduler.
+      nodeName: {{ required "soleScheduler.nodeName must name a control-plane node" $values.soleScheduler.nodeName | toYaml }}
+      # The pods of the network plugin and of kube-proxy may be waiting for this one.
+      hostNetwork: true
+      tolerations:
+        - operator: Exists
+      {{- else }}
+      {{- range $key := list "nodeSelector" "tolerations" "affinity" }}
+      {{- with index $pod $key }}
+      {{ $key }}:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              {{- toYaml $selector | nindent 14 }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        {{- if $pod.volumes }}
+        fsGroup: 65532
+        {{- end }}
+        seccompProfile:
+          type: RuntimeDefault
+      {{- with $pod.volumes }}
+      volumes:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+      containers:
+        - name: operator
+          image: {{ $image.repository }}{{ if $image.digest }}@{{ $image.digest }}{{ else }}:{{ $tag }}{{ end }}
+          imagePullPolicy: {{ $image.pullPolicy }}
+          env:
+            - name: DRA_ROLES
+              value: {{ .role }}
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":{{ $port }}"
+            {{- range $variable, $value := include "dra.settings" . | fromYaml }}
+            - name: {{ $variable }}
+              value: {{ quote $value }}
+            {{- end }}
+            {{- if .bootstrap }}
+            # The API server on this node: the address of its Service needs kube-proxy.
+            - name: KUBERNETES_SERVICE_HOST
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.hostIP
+            - name: KUBERNETES_SERVICE_PORT
+              value: "{{ $values.soleScheduler.apiServerPort }}"
+            {{- end }}
+            {{- with $pod.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - name: http
+              containerPort: {{ $port }}
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          {{- with $role.resources }}
+          resources:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          {{- with $pod.volumeMounts }}
+          volumeMounts:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+{{- end }}

@@ -1,0 +1,70 @@
+{{/* Names are fixed, as those of the Leases are: a cluster has one installation. */}}
+
+{{/* The metadata of an object. Takes its name, and optionally its namespace and further labels. */}}
+{{- define "dra.metadata" -}}
+metadata:
+  name: {{ .name }}
+  {{- with .namespace }}
+  namespace: {{ toYaml . }}
+  {{- end }}
+  labels:
+    {{- toYaml (merge (dict "app.kubernetes.io/part-of" "dra-scheduler") (.labels | default dict)) | nindent 4 }}
+{{- end }}
+
+{{/* Binds the role `name` to a service account. A ClusterRole, unless `namespace` is given. */}}
+{{- define "dra.binding" -}}
+{{- $kind := ternary "ClusterRole" "Role" (empty .namespace) -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: {{ $kind }}Binding
+{{ include "dra.metadata" . }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: {{ $kind }}
+  name: {{ .name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ .account | default .name }}
+    namespace: {{ toYaml .root.Release.Namespace }}
+{{- end }}
+
+{{/* The settings of `role`, as a YAML mapping. */}}
+{{- define "dra.settings" -}}
+{{- $values := .root.Values -}}
+{{- $settings := deepCopy ($values.settings | default dict) -}}
+{{- range $name, $value := (index $values.roles .role).settings -}}
+  {{- $_ := set $settings $name $value -}}
+{{- end -}}
+{{- if $values.soleScheduler.enabled -}}
+  {{- $names := $settings.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," -}}
+  {{- $_ := set $settings "DRA_SCHEDULER_NAME" (prepend $names "default-scheduler" | uniq | join ",") -}}
+{{- end -}}
+{{- /* No template, because Helm does not wait until the server knows the kind Queue. */ -}}
+{{- if and $values.defaultQueue.enabled (eq .role "scheduler") -}}
+  {{- $_ := set $settings "DRA_DEFAULT_QUEUE" (toJson ($values.defaultQueue.resources | default dict)) -}}
+{{- end -}}
+{{- if eq .role "cluster-api" -}}
+  {{- range $key := list "cluster" "namespace" "kinds" -}}
+    {{- $given := index $values.clusterApi $key -}}
+    {{- if not $given }}{{ fail (printf "the role cluster-api needs clusterApi.%s" $key) }}{{ end -}}
+    {{- $_ := set $settings (printf "DRA_CLUSTER_API_%s" (upper $key)) (join "," $given) -}}
+  {{- end -}}
+  {{- if $values.clusterApi.kubeconfigSecret -}}
+    {{- $_ := set $settings "DRA_CLUSTER_API_KUBECONFIG" "/etc/management-cluster/kubeconfig" -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $settings -}}
+{{- end }}
+
+{{/* The kinds of DRA_OWNER_KINDS (Kind=group/version/plural), as rules with the given YAML added to each. */}}
+{{- define "dra.ownerRules" -}}
+{{- $settings := include "dra.settings" (dict "root" .root "role" "podgroups") | fromYaml -}}
+{{- range $settings.DRA_OWNER_KINDS | default "" | nospace | splitList "," | compact }}
+{{- $parts := replace "=" "/" . | splitList "/" }}
+{{- if ne (len $parts) 4 }}
+{{- fail (printf "DRA_OWNER_KINDS: expected Kind=group/version/plural, got %s" .) }}
+{{- end }}
+- apiGroups: [{{ index $parts 1 }}]
+  resources: [{{ index $parts 3 }}]
+  {{- $.rest | nindent 2 }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,38 @@
+{{- if .Values.priorityClasses.enabled }}
+# KAI's names and values. Jobs below 100 are preemptible.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: train
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+value: 50
+description: Training. May run above quota, and may be evicted.
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: build-preemptible
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+value: 75
+description: Interactive work. May run above quota, and may be evicted.
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: build
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+value: 100
+description: Interactive work. Runs within quota only, and is not evicted.
+---
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: inference
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+value: 125
+description: Serving. Runs within quota only, and is not evicted.
+{{- end }}

@@ -1,0 +1,57 @@
+{{- if .Values.tenants.enabled }}
+{{- $tenants := .Values.tenants }}
+{{- $scheduler := include "dra.settings" (dict "root" $ "role" "scheduler") | fromYaml }}
+{{- $writes := "apiVersions: [\"*\"]\noperations: [CREATE, UPDATE]" }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenants") }}
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: {{ $tenants.namespaceLabel }}
+          operator: Exists
+    # Every kind that the scheduler takes a queue from.
+    resourceRules:
+      {{- range $group, $resources := .Files.Get "files/queued-kinds.yaml" | fromYaml }}
+      - apiGroups: [{{ quote $group }}]
+        resources: [{{ join ", " $resources }}]
+        {{- $writes | nindent 8 }}
+      {{- end }}
+      {{- with include "dra.ownerRules" (dict "root" $ "rest" $writes) }}
+      {{- trim . | nindent 6 }}
+      {{- end }}
+  variables:
+    - name: allowed
+      expression: >-
+        {{ toJson (prepend $tenants.sharedQueues "") }} + [string(namespaceObject.metadata.labels['{{ $tenants.namespaceLabel }}'])]
+  validations:
+    - message: this namespace may not use that queue
+      expression: >-
+        oldObject != null ||
+        [object.metadata.?labels['kai.scheduler/queue'], object.metadata.?labels['project'], object.?spec.queue,
+        object.metadata.?annotations['dra-scheduler.dev/queue']].all(queue, queue.orValue('') in variables.allowed)
+    - message: queue, priority and preemptibility cannot be changed
+      expression: >-
+        oldObject == null ||
+        ['kai.scheduler/queue', 'project', 'kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
+        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
+        ['queue', 'priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])
+    {{- if not (has "default-queue" $tenants.sharedQueues) }}
+    # A label on the owner is not enough: without its owner, a pending pod falls to default-queue.
+    - message: pods in this namespace need the label kai.scheduler/queue
+      expression: >-
+        oldObject != null || request.resource.resource != 'pods' ||
+        !(object.spec.schedulerName in {{ $scheduler.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," | toJson }}) ||
+        object.metadata.?labels['kai.scheduler/queue'].orValue('') != ''
+    {{- end }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+{{ include "dra.metadata" (dict "name" "dra-scheduler-tenants") }}
+spec:
+  policyName: dra-scheduler-tenants
+  validationActions: [Deny]
+{{- end }}

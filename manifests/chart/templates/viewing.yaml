@@ -1,0 +1,41 @@
+{{- $view := dict "rbac.authorization.k8s.io/aggregate-to-view" "true" }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "dra.metadata" (dict "name" "dra-viewer" "labels" $view) }}
+rules:
+  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests, podgroups]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+{{ include "dra.metadata" (dict "name" "dra-queue-reader" "labels" $view) }}
+rules:
+  # These have no namespace, so only a ClusterRoleBinding grants them.
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages]
+    verbs: [get, list, watch]
+  - apiGroups: [kai.scheduler]
+    resources: [topologies]
+    verbs: [get, list, watch]
+{{- with .Values.queueReaders }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+{{ include "dra.metadata" (dict "name" "dra-queue-reader") }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: dra-queue-reader
+subjects:
+  {{- range . }}
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: {{ quote . }}
+  {{- end }}
+{{- end }}

@@ -1,0 +1,152 @@
+image:
+  # No image is published. Build one from the Dockerfile, push it, and name it here.
+  repository: dra-scheduler
+  # Empty: the chart's version.
+  tag: ""
+  # sha256:... Takes the place of the tag.
+  digest: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# `helm upgrade` upgrades the CRDs. Helm never deletes them, since their objects would go with them.
+crds:
+  # InstanceType, QueueUsage, HoldSet and EvictionRecord.
+  own: true
+  # BindRequest, Queue, PodGroup and Topology. false where KAI Scheduler's definitions are installed.
+  kai: true
+  # NodePool and NodeClaim. false where Karpenter is installed.
+  karpenter: true
+
+# The operator's settings, for all roles: `dra-operator --help` lists them. Quote "on" and "off".
+settings:
+  DRA_SCHEDULER_NAME: dra-scheduler
+  # Switches features of DRA by the names of Kubernetes: DRAListTypeAttributes=true,DRAAdminAccess=false.
+  DRA_FEATURE_GATES: ""
+  DRA_LOG_FORMAT: json
+
+# One Deployment a role. One replica works, the others watch and take over.
+# A role may also have `settings` and `pod` of its own, whose keys replace those of all roles.
+roles:
+  scheduler:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: "1", memory: 512Mi}
+      limits: {memory: 2Gi}
+  binder:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: 500m, memory: 384Mi}
+      limits: {memory: 2Gi}
+  nodeclaims:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: 250m, memory: 384Mi}
+      limits: {memory: 2Gi}
+  podgroups:
+    enabled: true
+    replicas: 2
+    resources:
+      requests: {cpu: 250m, memory: 384Mi}
+      limits: {memory: 2Gi}
+  # Launches NodeClaims as Machines of Cluster API. Needs `clusterApi`.
+  cluster-api:
+    enabled: false
+    replicas: 2
+    resources:
+      requests: {cpu: 100m, memory: 256Mi}
+      limits: {memory: 1Gi}
+  # A provider of simulated nodes, for test clusters.
+  kwok:
+    enabled: false
+    replicas: 1
+    resources:
+      requests: {cpu: 250m, memory: 384Mi}
+      limits: {memory: 2Gi}
+
+# For the role cluster-api.
+clusterApi:
+  # The Cluster object of this cluster, and its namespace in the management cluster. Required.
+  cluster: ""
+  namespace: ""
+  # The kinds that are cloned from templates, such as [AWSMachine, KubeadmConfig]. Required.
+  kinds: []
+  # A Secret whose key `kubeconfig` leads to the management cluster. Empty: this cluster manages itself.
+  kubeconfigSecret: ""
+
+# For the pods of all roles.
+pod:
+  priorityClassName: system-cluster-critical
+  nodeSelector:
+    kubernetes.io/os: linux
+  tolerations: []
+  affinity: {}
+  labels: {}
+  annotations: {}
+  # Further variables, such as HTTPS_PROXY, as in a container.
+  env: []
+  # DRA_RECORD needs a writable volume.
+  volumes: []
+  volumeMounts: []
+
+# Turns queues on, with a Queue for the pods that name none. The scheduler creates it when it starts, and never deletes it.
+defaultQueue:
+  enabled: false
+  # -1 is unlimited. Set a GPU quota once teams have queues: nothing can be reclaimed from an unlimited one.
+  resources:
+    gpu: {quota: -1, limit: -1, overQuotaWeight: 1}
+    cpu: {quota: -1, limit: -1, overQuotaWeight: 1}
+    memory: {quota: -1, limit: -1, overQuotaWeight: 1}
+
+# KAI's PriorityClasses: train, build-preemptible, build and inference.
+priorityClasses:
+  enabled: false
+
+# Also schedules the pods of default-scheduler, for a cluster without kube-scheduler.
+soleScheduler:
+  enabled: false
+  # A control-plane node, for a replica that starts without any scheduler. Required.
+  nodeName: ""
+  # The port of the API server on that node.
+  apiServerPort: 6443
+  # The replica's own port, in the node's network.
+  httpPort: 10269
+
+# An admission policy that keeps tenants in their queues.
+tenants:
+  enabled: false
+  # The policy applies to namespaces with this label. Its value is their queue.
+  namespaceLabel: dra-scheduler.dev/queue
+  # Queues that all tenants may use. Without default-queue here, every pod must name its queue.
+  sharedQueues: [default-queue]
+
+# Groups whose members may read Queues and Topologies, such as system:authenticated.
+queueReaders: []
+
+# Lets the requests for Leases pass other service accounts' requests at a busy API server.
+flowSchema:
+  enabled: true
+  priorityLevel: leader-election
+
+# A headless Service for /metrics of all replicas.
+service:
+  enabled: true
+  annotations: {}
+
+monitoring:
+  # These two need the CRDs of the Prometheus Operator, and the labels by which your Prometheus selects them.
+  podMonitor:
+    enabled: false
+    interval: 30s
+    labels: {}
+  alerts:
+    enabled: false
+    labels: {}
+  # A ConfigMap for the sidecar of Grafana's chart.
+  dashboard:
+    enabled: false
+    labels:
+      grafana_dashboard: "1"

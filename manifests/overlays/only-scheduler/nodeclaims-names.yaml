@@ -1,0 +1,13 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+spec:
+  template:
+    spec:
+      containers:
+        - name: operator
+          env:
+            - name: DRA_SCHEDULER_NAME
+              value: default-scheduler,dra-scheduler

@@ -1,0 +1,106 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions:
+        - key: dra-scheduler.dev/queue
+          operator: Exists
+    # Every kind that the scheduler takes a queue from.
+    resourceRules:
+      - apiGroups: [""]
+        resources: [pods, replicationcontrollers]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["apps"]
+        resources: [deployments, replicasets, statefulsets, daemonsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["argoproj.io"]
+        resources: [workflows]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["batch"]
+        resources: [jobs, cronjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["grove.io"]
+        resources: [podcliquesets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["jobset.x-k8s.io"]
+        resources: [jobsets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["kubeflow.org"]
+        resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["leaderworkerset.x-k8s.io"]
+        resources: [leaderworkersets]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["ray.io"]
+        resources: [rayclusters, rayjobs, rayservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["resource.k8s.io"]
+        resources: [resourceclaims]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduler.grove.io"]
+        resources: [podgangs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.k8s.io"]
+        resources: [workloads, podgroups, compositepodgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["scheduling.run.ai"]
+        resources: [podgroups]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.knative.dev"]
+        resources: [services]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["serving.kserve.io"]
+        resources: [llminferenceservices]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+      - apiGroups: ["trainer.kubeflow.org"]
+        resources: [trainjobs]
+        apiVersions: ["*"]
+        operations: [CREATE, UPDATE]
+  variables:
+    - name: allowed
+      expression: >-
+        ["","default-queue"] + [string(namespaceObject.metadata.labels['dra-scheduler.dev/queue'])]
+  validations:
+    - message: this namespace may not use that queue
+      expression: >-
+        oldObject != null ||
+        [object.metadata.?labels['kai.scheduler/queue'], object.metadata.?labels['project'], object.?spec.queue,
+        object.metadata.?annotations['dra-scheduler.dev/queue']].all(queue, queue.orValue('') in variables.allowed)
+    - message: queue, priority and preemptibility cannot be changed
+      expression: >-
+        oldObject == null ||
+        ['kai.scheduler/queue', 'project', 'kai.scheduler/preemptibility', 'priorityClassName', 'ray.io/priority-class-name'].all(key,
+        object.metadata.?labels[key] == oldObject.metadata.?labels[key]) &&
+        object.metadata.?annotations['dra-scheduler.dev/queue'] == oldObject.metadata.?annotations['dra-scheduler.dev/queue'] &&
+        ['queue', 'priorityClassName', 'preemptibility'].all(key, object.?spec[key] == oldObject.?spec[key])
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: dra-scheduler-tenants
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  policyName: dra-scheduler-tenants
+  validationActions: [Deny]

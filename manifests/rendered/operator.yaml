@@ -1,0 +1,997 @@
+# Generated from manifests/chart by `python -m dra_manifests`.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    pod-security.kubernetes.io/enforce: restricted
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: binder
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: nodeclaims
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: podgroups
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: dra-scheduler
+      app.kubernetes.io/component: scheduler
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-binder
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # What it keeps in memory. A rule about a kind that the cluster does not serve does no harm.
+  - apiGroups: [""]
+    resources: [nodes, pods, persistentvolumes, persistentvolumeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests]
+    verbs: [get, list, watch]
+  # Special claims are created and deleted, finalizers set and removed.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims]
+    verbs: [create, update, patch, delete]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/status]
+    verbs: [update, patch]
+  # Since Kubernetes 1.36 allocation and reservedFor need this as well, and it counts only when granted for the whole
+  # cluster: a RoleBinding is not enough.
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceclaims/binding]
+    verbs: [update, patch]
+  # The claimRef of a chosen volume, and the selected node of a claim that is to be provisioned.
+  - apiGroups: [""]
+    resources: [persistentvolumes, persistentvolumeclaims]
+    verbs: [patch]
+  # The special claim that kubelet may read.
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [pods/binding]
+    verbs: [create]
+  # Nobody is evicted for a gang whose special claims a quota would refuse.
+  - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
+  # Victims. Only with DRA_BUDGETS=best-effort may it delete them against a PodDisruptionBudget.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests/status]
+    verbs: [patch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests]
+    verbs: [delete]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-nodeclaims
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # What it keeps in memory. A rule about a kind that the cluster does not serve does no harm.
+  - apiGroups: [""]
+    resources: [nodes, pods]
+    verbs: [get, list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [resourceslices]
+    verbs: [get, list, watch]
+  - apiGroups: [karpenter.sh]
+    resources: [nodepools, nodeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [instancetypes]
+    verbs: [get, list, watch]
+  # The life cycle: conditions, the finalizer, and the end of what does not come up.
+  - apiGroups: [karpenter.sh]
+    resources: [nodeclaims]
+    verbs: [patch, delete]
+  - apiGroups: [karpenter.sh]
+    resources: [nodeclaims/status, nodepools/status]
+    verbs: [patch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [instancetypes/status]
+    verbs: [patch]
+  # Labels, owner and taints of the nodes of NodeClaims.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [patch]
+  # Clusters with OwnerReferencesPermissionEnforcement ask for these two before a Node gets its NodeClaim as an owner.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [delete]
+  - apiGroups: [karpenter.sh]
+    resources: [nodeclaims/finalizers]
+    verbs: [update]
+  # Before a node goes its pods do: by the Eviction API, which heeds PodDisruptionBudgets, and where a termination grace
+  # period is set, by deletion when it is over.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [delete]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-podgroups
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # Pods and their owners. A rule about a kind that the cluster does not serve does no harm.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [get, list, watch]
+  - apiGroups: [apps]
+    resources: [deployments, replicasets, statefulsets]
+    verbs: [get, list, watch]
+  - apiGroups: [batch]
+    resources: [jobs, cronjobs]
+    verbs: [get, list, watch]
+  - apiGroups: [jobset.x-k8s.io]
+    resources: [jobsets]
+    verbs: [get, list, watch]
+  - apiGroups: [trainer.kubeflow.org]
+    resources: [trainjobs]
+    verbs: [get, list, watch]
+  - apiGroups: [leaderworkerset.x-k8s.io]
+    resources: [leaderworkersets]
+    verbs: [get, list, watch]
+  - apiGroups: [ray.io]
+    resources: [rayclusters, rayjobs, rayservices]
+    verbs: [get, list, watch]
+  - apiGroups: [kubeflow.org]
+    resources: [pytorchjobs, mpijobs, tfjobs, xgboostjobs, jaxjobs, paddlejobs]
+    verbs: [get, list, watch]
+  - apiGroups: [argoproj.io]
+    resources: [workflows]
+    verbs: [get, list, watch]
+  - apiGroups: [serving.knative.dev]
+    resources: [services]
+    verbs: [get, list, watch]
+  - apiGroups: [serving.kserve.io]
+    resources: [llminferenceservices]
+    verbs: [get, list, watch]
+  - apiGroups: [grove.io]
+    resources: [podcliquesets]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduler.grove.io]
+    resources: [podgangs]
+    verbs: [get, list, watch]
+  # The garbage collector deletes groups with their owners.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups]
+    verbs: [get, list, watch, create, patch]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-scheduler
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # What it keeps in memory. A rule about a kind that the cluster does not serve does no harm.
+  - apiGroups: [""]
+    resources: [nodes, namespaces, pods, services, replicationcontrollers]
+    verbs: [get, list, watch]
+  - apiGroups: [resource.k8s.io]
+    resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates, devicetaintrules]
+    verbs: [get, list, watch]
+  - apiGroups: [""]
+    resources: [persistentvolumes, persistentvolumeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses, csidrivers, csinodes, csistoragecapacities, volumeattachments]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups]
+    verbs: [get, list, watch]
+  - apiGroups: [kai.scheduler]
+    resources: [topologies]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses, podgroups, compositepodgroups, workloads]
+    verbs: [get, list, watch]
+  - apiGroups: [karpenter.sh]
+    resources: [nodepools, nodeclaims]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [instancetypes]
+    verbs: [get, list, watch]
+  - apiGroups: [apps]
+    resources: [daemonsets, deployments, replicasets, statefulsets]
+    verbs: [get, list, watch]
+  - apiGroups: [batch]
+    resources: [jobs, cronjobs]
+    verbs: [get, list, watch]
+  - apiGroups: [policy]
+    resources: [poddisruptionbudgets]
+    verbs: [get, list, watch]
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages]
+    verbs: [get, list, watch]
+  # Past evictions of jobs, and those under way.
+  - apiGroups: [dra-scheduler.dev]
+    resources: [evictionrecords]
+    verbs: [get, list, watch, create, update, delete]
+  # What is held on each node, for the next scheduler.
+  - apiGroups: [dra-scheduler.dev]
+    resources: [holdsets]
+    verbs: [get, list, watch, create, update, delete]
+  # Decisions; one that failed is replaced by the next.
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests]
+    verbs: [create, update, delete]
+  # Pods that need no BindRequest. Not needed with DRA_BIND_REQUESTS=all.
+  - apiGroups: [""]
+    resources: [pods/binding]
+    verbs: [create]
+  # Nodes that are wanted, and the pods that wait for them.
+  - apiGroups: [karpenter.sh]
+    resources: [nodeclaims]
+    verbs: [create, patch, delete]
+  # Nodes that are to go take no pods any more (a taint).
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [patch]
+  # NodeClaims are owned by their NodePool and block its deletion, which some clusters ask this permission for.
+  - apiGroups: [karpenter.sh]
+    resources: [nodepools/finalizers]
+    verbs: [update]
+  # Figures of queues and their past usage. It cannot change a quota.
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues/status]
+    verbs: [update]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages/status]
+    verbs: [update]
+  # Why a group waits.
+  - apiGroups: [scheduling.run.ai]
+    resources: [podgroups/status]
+    verbs: [update]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [podgroups/status, compositepodgroups/status]
+    verbs: [patch]
+  # Stale gangs. Not needed unless DRA_EVICTION=on.
+  - apiGroups: [""]
+    resources: [pods/eviction]
+    verbs: [create]
+  # The condition PodScheduled.
+  - apiGroups: [""]
+    resources: [pods/status]
+    verbs: [patch]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, create, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-viewer
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  # Nobody gets to write them this way: whoever can create a BindRequest places pods on any node.
+  - apiGroups: [scheduling.run.ai]
+    resources: [bindrequests, podgroups]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: dra-queue-reader
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+rules:
+  # These have no namespace, so only a ClusterRoleBinding grants them.
+  - apiGroups: [scheduling.run.ai]
+    resources: [queues]
+    verbs: [get, list, watch]
+  - apiGroups: [dra-scheduler.dev]
+    resources: [queueusages]
+    verbs: [get, list, watch]
+  - apiGroups: [kai.scheduler]
+    resources: [topologies]
+    verbs: [get, list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: dra-binder
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: dra-binder
+subjects:
+  - kind: ServiceAccount
+    name: dra-binder
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: dra-nodeclaims
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: dra-nodeclaims
+subjects:
+  - kind: ServiceAccount
+    name: dra-nodeclaims
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: dra-podgroups
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: dra-podgroups
+subjects:
+  - kind: ServiceAccount
+    name: dra-podgroups
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: dra-scheduler
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: dra-scheduler
+subjects:
+  - kind: ServiceAccount
+    name: dra-scheduler
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # A name cannot restrict the creation of an object.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [dra-binder]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # A name cannot restrict the creation of an object.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [dra-nodeclaims]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # A name cannot restrict the creation of an object.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [dra-podgroups]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+rules:
+  # A name cannot restrict the creation of an object.
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [dra-scheduler]
+    verbs: [get, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: dra-binder
+subjects:
+  - kind: ServiceAccount
+    name: dra-binder
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: dra-nodeclaims
+subjects:
+  - kind: ServiceAccount
+    name: dra-nodeclaims
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: dra-podgroups
+subjects:
+  - kind: ServiceAccount
+    name: dra-podgroups
+    namespace: dra-scheduler-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: dra-scheduler
+subjects:
+  - kind: ServiceAccount
+    name: dra-scheduler
+    namespace: dra-scheduler-system
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: dra-scheduler-metrics
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  # Every replica has metrics of its own, also one that is not ready.
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: dra-scheduler
+  ports:
+    - name: http
+      port: 8080
+      targetPort: http
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-binder
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/component: binder
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: binder
+      app.kubernetes.io/name: dra-scheduler
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: binder
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-binder
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      nodeSelector:
+        kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: binder
+              app.kubernetes.io/name: dra-scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.3.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: binder
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LOG_FORMAT
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
+          ports:
+            - name: http
+              containerPort: 8080
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 384Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-nodeclaims
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/component: nodeclaims
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: nodeclaims
+      app.kubernetes.io/name: dra-scheduler
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: nodeclaims
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-nodeclaims
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      nodeSelector:
+        kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: nodeclaims
+              app.kubernetes.io/name: dra-scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.3.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: nodeclaims
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LOG_FORMAT
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
+          ports:
+            - name: http
+              containerPort: 8080
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 250m
+              memory: 384Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-podgroups
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/component: podgroups
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: podgroups
+      app.kubernetes.io/name: dra-scheduler
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: podgroups
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-podgroups
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      nodeSelector:
+        kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: podgroups
+              app.kubernetes.io/name: dra-scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.3.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: podgroups
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LOG_FORMAT
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
+          ports:
+            - name: http
+              containerPort: 8080
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 250m
+              memory: 384Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: dra-scheduler
+  namespace: dra-scheduler-system
+  labels:
+    app.kubernetes.io/component: scheduler
+    app.kubernetes.io/name: dra-scheduler
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/component: scheduler
+      app.kubernetes.io/name: dra-scheduler
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/component: scheduler
+        app.kubernetes.io/name: dra-scheduler
+        app.kubernetes.io/part-of: dra-scheduler
+    spec:
+      serviceAccountName: dra-scheduler
+      priorityClassName: system-cluster-critical
+      # 10 s are what a stop takes at most.
+      terminationGracePeriodSeconds: 20
+      nodeSelector:
+        kubernetes.io/os: linux
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          # Replicas that a rolling update is about to remove do not count.
+          matchLabelKeys: [pod-template-hash]
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: scheduler
+              app.kubernetes.io/name: dra-scheduler
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: operator
+          image: dra-scheduler:0.3.0
+          imagePullPolicy: IfNotPresent
+          env:
+            - name: DRA_ROLES
+              value: scheduler
+            - name: DRA_LEADER_ELECT
+              value: "true"
+            - name: DRA_HTTP_ADDRESS
+              value: ":8080"
+            - name: DRA_FEATURE_GATES
+              value: ""
+            - name: DRA_LOG_FORMAT
+              value: "json"
+            - name: DRA_SCHEDULER_NAME
+              value: "dra-scheduler"
+          ports:
+            - name: http
+              containerPort: 8080
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            initialDelaySeconds: 10
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: "1"
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+---
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: dra-scheduler-leases
+  labels:
+    app.kubernetes.io/part-of: dra-scheduler
+spec:
+  # Otherwise a renewal queues with the requests of all service accounts, and overload costs the leadership.
+  priorityLevelConfiguration:
+    name: leader-election
+  # After Kubernetes' own leader election (100 and 200), before its catch-all for service accounts (9000).
+  matchingPrecedence: 250
+  distinguisherMethod:
+    type: ByUser
+  rules:
+    - subjects:
+        - kind: ServiceAccount
+          serviceAccount:
+            namespace: dra-scheduler-system
+            name: "*"
+      resourceRules:
+        - apiGroups: [coordination.k8s.io]
+          resources: [leases]
+          verbs: [get, create, update]
+          namespaces: [dra-scheduler-system]

@@ -1,0 +1,56 @@
+site_name: dra-scheduler
+site_dir: build/site
+# The site then works from a folder, without a server.
+use_directory_urls: false
+theme:
+  name: readthedocs
+  highlightjs: false
+extra_css: [tables.css]
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+nav:
+  - index.md
+  - Start:
+      - start/tutorial.md
+      - start/concepts.md
+  - Use:
+      - use/devices.md
+      - use/placement.md
+      - use/queues.md
+      - use/gangs.md
+      - use/workloads.md
+      - use/preemption.md
+      - use/migrating.md
+  - Nodes:
+      - nodes/setup.md
+      - nodes/instancetypes.md
+      - nodes/karpenter.md
+      - nodes/cluster-api.md
+      - nodes/planning.md
+      - nodes/lifecycle.md
+      - nodes/providers.md
+  - Operate:
+      - operate/install.md
+      - operate/upgrading.md
+      - operate/connecting.md
+      - operate/doctor.md
+      - operate/tenants.md
+      - operate/sole-scheduler.md
+      - operate/troubleshooting.md
+  - Reference:
+      - reference/cli.md
+      - reference/input-files.md
+      - reference/settings.md
+      - reference/metrics.md
+      - reference/labels.md
+      - reference/differences.md
+      - reference/public-api.md
+      - reference/benchmarks.md
+  - Develop:
+      - develop/architecture.md
+      - develop/decisions.md
+      - develop/binding.md
+      - develop/testing.md

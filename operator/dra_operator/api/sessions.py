@@ -1,0 +1,93 @@
+"""aiohttp sessions that follow a `Connection`: its proxy and server name, and its credentials as they are now."""
+
+import asyncio
+import ssl
+from http import HTTPStatus
+from typing import Any
+
+import aiohttp
+from aiohttp.client_proto import ResponseHandler
+from multidict import CIMultiDict
+from yarl import URL
+
+from dra_access.connection import Connection
+from dra_access.errors import NoAccessError
+from dra_access.proxies import Proxy, socks_tunnel
+
+TUNNEL_SECONDS = 10.0
+
+
+def new_session(connection: Connection, *, limit: int, **options: Any) -> aiohttp.ClientSession:  # noqa: ANN401  aiohttp's
+    """Return a session with at most `limit` connections of its own, 0 for any number.
+
+    It takes URLs below `connection.origin`, so paths are the API's own also where the server has a prefix.
+    """
+    proxy = connection.proxy
+    return aiohttp.ClientSession(
+        connector=_SocksConnector(proxy, limit) if proxy and proxy.is_socks else aiohttp.TCPConnector(limit=limit),
+        cookie_jar=aiohttp.DummyCookieJar(),
+        middlewares=(_Route(connection),),
+        **options,
+    )
+
+
+class _Route:
+    """Prepares every request, also those that Kopf makes."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        server, proxy = URL(connection.server), connection.proxy
+        self._origin = (server.scheme, server.raw_host, server.port)
+        self._prefix = server.raw_path.rstrip("/")
+        self._proxy = None if proxy is None or proxy.is_socks else (URL(proxy.url), proxy.headers)
+
+    async def __call__(self, request: aiohttp.ClientRequest, send: aiohttp.ClientHandlerType) -> aiohttp.ClientResponse:
+        connection, url = self._connection, request.url
+        if (url.scheme, url.raw_host, url.port) != self._origin:
+            raise aiohttp.ClientConnectionError(f"{connection.server} redirects to another server, {url.host}")
+        try:
+            credentials = connection.at_hand()
+            if credentials is None:
+                credentials = await asyncio.to_thread(connection.credentials)
+        except NoAccessError as error:
+            raise aiohttp.ClientConnectionError(str(error)) from None
+        if request.session.closed:
+            # Kopf closes it after a 401, and aiohttp would fail an assertion that ends the process.
+            raise aiohttp.ClientConnectionError("the session was closed while its credentials were read")
+        if self._prefix:
+            request.url = url.with_path(self._prefix + url.raw_path, encoded=True, keep_query=True)
+        request.headers.extend(credentials.headers)
+        # Connections are pooled by it, so none with a former certificate is used again.
+        request._ssl = credentials.tls  # noqa: SLF001  `ssl` has no setter
+        request.server_hostname = connection.server_name or None
+        if self._proxy is not None:
+            request.update_proxy(self._proxy[0], None, CIMultiDict(self._proxy[1]))
+            if not request.is_ssl():
+                request.headers.update(self._proxy[1])
+        try:
+            response = await send(request)
+        except aiohttp.ClientResponseError as error:
+            # Its repr, which Kopf logs, has the headers of the request; and Kopf would not try again.
+            who = "the proxy" if isinstance(error, aiohttp.ClientHttpProxyError) else "the server"
+            raise aiohttp.ClientConnectionError(f"{who} answered {error.status} {error.message}") from None
+        if response.status == HTTPStatus.UNAUTHORIZED:
+            connection.refused(credentials)
+        return response
+
+
+class _SocksConnector(aiohttp.BaseConnector):
+    def __init__(self, proxy: Proxy, limit: int) -> None:
+        super().__init__(limit=limit)
+        self._proxy = proxy
+
+    async def _create_connection(self, req: aiohttp.ClientRequest, *_: Any, **__: Any) -> ResponseHandler:  # noqa: ANN401
+        host, loop = req.url.raw_host or "", asyncio.get_running_loop()
+        tls = req.ssl if req.is_ssl() and isinstance(req.ssl, ssl.SSLContext) else None
+        try:
+            tunnel = await asyncio.to_thread(socks_tunnel, self._proxy, host, req.url.port or 0, TUNNEL_SECONDS)
+            name = (req.server_hostname or host) if tls else None
+            return (await loop.create_connection(self._factory, sock=tunnel, ssl=tls, server_hostname=name))[1]
+        except OSError as error:
+            raise aiohttp.ClientConnectionError(
+                f"cannot connect to {host} through {self._proxy.url}: {error}"
+            ) from None

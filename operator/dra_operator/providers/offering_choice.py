@@ -1,0 +1,93 @@
+"""The first step of a launch: the offering is chosen, and its provider takes the NodeClaim."""
+
+import asyncio
+import contextlib
+import time
+
+from dra_operator.api_resources import INSTANCE_TYPES
+from dra_operator.logs import log
+from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
+from dra_operator.providers.writer import LaunchWriter
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
+from dra_scheduling.inventory.reservations import machines_in_use
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
+from dra_scheduling.nodeclaims.launching import NOTHING_IN_USE, chosen
+
+NO_CAPACITY = "InsufficientCapacity"
+NO_PROVIDER = "ProviderNotRunning"
+YIELD_SECONDS = 15.0
+"""For so long a NodeClaim is left to the provider of its cheapest offering."""
+
+_log = log("launcher")
+
+
+class OfferingChoice:
+    """Every launcher chooses among the offerings of all providers, so they agree without knowing of each other.
+
+    Should they disagree, the first write wins: it names the version of the NodeClaim.
+    """
+
+    __slots__ = ("_cache", "_freshness", "_provider", "_reservations", "_types", "_writer", "_yielded")
+
+    def __init__(
+        self, provider: str, writer: LaunchWriter, *, types: LaunchableTypes, cache: Cache, freshness: Freshness
+    ) -> None:
+        self._provider = provider
+        self._writer = writer
+        self._types = types
+        self._cache = cache
+        self._freshness = freshness
+        self._reservations = asyncio.Lock()
+        self._yielded: dict[str, float] = {}
+
+    async def take(self, claim: NodeClaim) -> float:
+        """Write the choice, or why there is none; return after how many seconds to look again. Raises `ApiError`."""
+        pause = await self._choose(claim)
+        if pause is None:
+            if not await self._freshness.has_all(INSTANCE_TYPES):
+                return BEHIND_SECONDS
+            pause = await self._choose(claim)
+        if pause is None:
+            message = "no instance type that it allows has room for it and an offering that is available"
+            await self._writer.say(claim, LAUNCHED, "False", NO_CAPACITY, message)
+            self._writer.tell(claim, NO_CAPACITY, message)
+        return pause or 0.0
+
+    def forget(self, claim: NodeClaim) -> None:
+        """Take note that a NodeClaim is gone."""
+        self._yielded.pop(claim.metadata.uid, None)
+
+    async def _choose(self, claim: NodeClaim) -> float | None:
+        """Return None where no provider has a machine for it."""
+        node_class = claim.spec.node_class_ref.name
+        is_limited = any(
+            one.capacity is not None for each in self._types.of_class(node_class) for one in each.offerings
+        )
+        # One at a time, or each of them takes the last machine of a reservation.
+        async with self._reservations if is_limited else contextlib.nullcontext():
+            claims, nodes = self._cache.of_kind(NodeClaim), self._cache.of_kind(Node)
+            in_use = machines_in_use(claims, nodes) if is_limited else NOTHING_IN_USE
+            is_free = provider_of_claim(claim) is None
+            best = chosen(claim, self._types.of_class(node_class), in_use) if is_free else None
+            owner = self._provider if best is None else self._types.provider(best.expanded, best.offering)
+            if owner != self._provider and (left := self._left_to_others(claim)):
+                return left
+            own = best
+            if best is None or owner != self._provider:
+                own = chosen(claim, self._types.of_provider(node_class, self._provider), in_use)
+            if own is not None:
+                _log.info("launch", nodeclaim=claim.name, type=own.expanded.name, provider=self._provider)
+                await self._writer.decide(claim, self._provider, own.labels)
+                return 0.0
+        if best is None:
+            return None
+        message = f"{best.expanded.name} in {best.offering.zone} is of the provider {owner}, which has not taken it"
+        await self._writer.say(claim, LAUNCHED, "Unknown", NO_PROVIDER, message)
+        return 0.0
+
+    def _left_to_others(self, claim: NodeClaim) -> float:
+        now = time.monotonic()
+        return max(0.0, self._yielded.setdefault(claim.metadata.uid, now) + YIELD_SECONDS - now)

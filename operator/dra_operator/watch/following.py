@@ -1,0 +1,44 @@
+"""Lists and then watches a collection that Kopf cannot: one that comes after the start, or is in another cluster."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from typing import Protocol
+
+from dra_kube.api import JSON, Api, Json
+from dra_operator.watch.freshness import list_pages
+
+RECONNECT_SECONDS = 1.0
+METADATA = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
+LISTED = "LISTED"
+
+
+class WatchingApi(Api, Protocol):
+    """An API server that can be watched."""
+
+    def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
+        """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
+        ...
+
+
+async def follow_collection(api: WatchingApi, path: str, accept: str = JSON) -> AsyncIterator[tuple[str, Json]]:
+    """Yield each object as ADDED, then the last page as LISTED, then each change, until a new list is needed.
+
+    `accept` is JSON or METADATA. Raises `ApiError`.
+    """
+    async for page in list_pages(api, path, accept.format("List")):
+        for raw in page.get("items") or ():
+            yield "ADDED", raw
+    yield LISTED, page
+    version = str(page["metadata"]["resourceVersion"])
+    while version:
+        before = version
+        async for event in api.watch(path, version, accept=accept.format("")):
+            raw = event["object"]
+            # After an error, which is mostly an expired version, the server ends the watch.
+            version = "" if event["type"] == "ERROR" else raw["metadata"]["resourceVersion"]
+            if event["type"] in {"ADDED", "MODIFIED", "DELETED"}:
+                yield event["type"], raw
+        if version == before:
+            # A mute watch looks like a quiet one, so the server has to show that it still answers.
+            await api.request("GET", f"{path}?limit=1", accept=METADATA.format("List"))
+        await asyncio.sleep(RECONNECT_SECONDS)

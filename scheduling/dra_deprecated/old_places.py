@@ -1,0 +1,81 @@
+"""Modules and names that have moved, served from two tables that are read when one is first missed."""
+
+import os
+import sys
+import warnings
+from ast import literal_eval
+from functools import cache, partial
+from importlib import import_module
+from importlib.machinery import ModuleSpec
+from types import ModuleType
+
+
+def _rows(file: str) -> list[str]:
+    # Not pathlib, which the library does not load otherwise.
+    with open(os.path.join(os.path.dirname(__file__), file), encoding="utf-8") as lines:  # noqa: PTH118, PTH120, PTH123
+        return [line for line in lines if not line.startswith("#")]
+
+
+@cache
+def moved() -> dict[str, dict[str, tuple[str, str]]]:
+    """Return for each old module its names, each with today's module and name."""
+    table: dict[str, dict[str, tuple[str, str]]] = {}
+    for old, new, *names in map(str.split, _rows("moved.txt")):
+        pairs = (name.partition("=") for name in names)
+        table.setdefault(old, {}).update({name: (new, today or name) for name, _, today in pairs})
+    return table
+
+
+@cache
+def dropped() -> dict[str, dict[str, object]]:
+    """Return for each old module the constants that have no successor, with their last values."""
+    table: dict[str, dict[str, object]] = {}
+    for module, name, value in (row.split(maxsplit=2) for row in _rows("dropped.txt")):
+        table.setdefault(module, {})[name] = literal_eval(value)
+    return table
+
+
+def _moved_value(module: str, name: str) -> object:
+    place = None if name.startswith("_") else moved().get(module, {}).get(name)
+    if place is None and name.isupper() and name in dropped().get(module, ()):
+        warnings.warn(f"{module}.{name} is deprecated: nothing reads it", DeprecationWarning, stacklevel=2)
+        return dropped()[module][name]
+    if place is None:
+        raise AttributeError(f"module {module!r} has no attribute {name!r}")
+    warnings.warn(f"{module}.{name} is deprecated: use {'.'.join(place)}", DeprecationWarning, stacklevel=2)
+    value = getattr(import_module(place[0]), place[1])
+    if isinstance(value, type) and hasattr(value, "on_old_name"):
+        value.on_old_name()
+    return value
+
+
+def keep_old_names(module: str) -> None:
+    """Let a module that still exists answer for the names that have left it."""
+    vars(sys.modules[module])["__getattr__"] = partial(_moved_value, module)
+
+
+class _OldModules:
+    """Finds and loads the modules that no file holds any more."""
+
+    def __init__(self, package: str) -> None:
+        self._prefix = f"{package}."
+
+    def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
+        if not name.startswith(self._prefix):
+            return None
+        known = moved().keys() | dropped().keys()
+        is_package = any(old.startswith(f"{name}.") for old in known)
+        is_known = is_package or name in known
+        return ModuleSpec(name, self, is_package=is_package) if is_known else None  # type: ignore[arg-type]
+
+    def create_module(self, _: ModuleSpec) -> None:
+        return None
+
+    def exec_module(self, module: ModuleType) -> None:
+        vars(module)["__all__"] = sorted({*moved().get(module.__name__, ()), *dropped().get(module.__name__, ())})
+        keep_old_names(module.__name__)
+
+
+def keep_old_modules(package: str) -> None:
+    """Let the former modules of a package be imported. Python asks this finder last, so only for what it missed."""
+    sys.meta_path.append(_OldModules(package))

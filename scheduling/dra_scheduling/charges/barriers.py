@@ -1,0 +1,88 @@
+"""Nodes that only some pods can use, and how much of them the queues share.
+
+Free room behind a cordon or a taint counts only as far as pending pods that can pass ask for it. What queues hold
+there always counts, so that cordoning or losing a busy node changes no share.
+"""
+
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import Key, add_count, exchange, plus
+from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration
+from dra_scheduling.model.pods import Node
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+
+Tolerations = tuple[Toleration, ...]
+ANYWHERE: Tolerations = (Toleration(operator="Exists"),)
+CORDON = ("node.kubernetes.io/unschedulable", "", "NoSchedule")
+
+
+class NodeBarrier(NamedTuple):
+    """What keeps pods off a node: its taints as key, value and effect, or that it is not ready for any."""
+
+    taints: tuple[tuple[str, str, str], ...] = ()
+    is_down: bool = False
+
+
+OPEN, DOWN = NodeBarrier(), NodeBarrier(is_down=True)
+
+
+def has_capacity(node: Node) -> bool:
+    """Whether the node counts: it is initialized, and not reported as anything but Ready."""
+    return not node.is_being_set_up and ((ready := node.ready) is None or ready.status == "True")
+
+
+def barrier_of(node: Node) -> NodeBarrier:
+    """Return what a pod has to pass to be placed on the node."""
+    if not has_capacity(node):
+        return DOWN
+    if not node.spec.taints and not node.spec.unschedulable:
+        return OPEN
+    taints = {(one.key, one.value, one.effect) for one in node.spec.taints if one.effect in REFUSING_EFFECTS}
+    if node.spec.unschedulable:
+        taints.add(CORDON)
+    return NodeBarrier(tuple(sorted(taints))) if taints else OPEN
+
+
+class BarrierSums:
+    """What queues hold behind each barrier, and what their pending pods ask for by what they tolerate."""
+
+    def __init__(self) -> None:
+        self.held: dict[NodeBarrier, dict[str, int]] = {}
+        self.foreign: dict[NodeBarrier, dict[str, int]] = {}
+        """What pods of other schedulers hold."""
+        self.asked: dict[Tolerations, dict[str, int]] = {}
+        self.held_in_all: dict[str, int] = {}
+
+    def hold(self, barrier: NodeBarrier, amounts: Amounts, sign: int, *, is_foreign: bool) -> None:
+        """Add what a placed pod or its claim takes, or with a sign of -1 subtract it."""
+        if not is_foreign:
+            for name, amount in amounts.items():
+                self.held_in_all[name] = self.held_in_all.get(name, 0) + sign * amount
+        if barrier != OPEN:
+            add_under(self.foreign if is_foreign else self.held, barrier, amounts, sign)
+
+    def usable(self, total: Amounts, behind: Mapping[NodeBarrier, Amounts]) -> Amounts:
+        """Return what queues hold or can get of the `total`, of which some parts are `behind` barriers."""
+        usable = plus(total, self.held.get(DOWN, NO_AMOUNTS))
+        for barrier, capacity in behind.items():
+            taken = [self.held.get(barrier, NO_AMOUNTS), self.foreign.get(barrier, NO_AMOUNTS)]
+            taken += (amounts for tolerations, amounts in self.asked.items() if _passes(tolerations, barrier))
+            for name, idle in capacity.items():
+                add_count(usable, name, -max(idle - sum(one.get(name, 0) for one in taken), 0))
+        # Devices in use may be missing from the capacity: they are tainted, or their driver is restarting.
+        for name, amount in self.held_in_all.items():
+            usable[name] = max(usable.get(name, 0), amount)
+        return {name: amount for name, amount in usable.items() if amount > 0}
+
+
+def add_under(sums: dict[Key, dict[str, int]], key: Key, amounts: Amounts, sign: int) -> None:
+    """Add amounts to the sum under a key; an empty sum is not stored."""
+    exchange(sums, key, plus(sums.get(key, NO_AMOUNTS), amounts, sign) or None)
+
+
+@lru_cache(maxsize=4096)
+def _passes(tolerations: Tolerations, barrier: NodeBarrier) -> bool:
+    taints = (Taint(key=key, value=value, effect=effect) for key, value, effect in barrier.taints)
+    return all(any(one.tolerates(taint) for one in tolerations) for taint in taints)

@@ -1,0 +1,73 @@
+"""What the loop asks of each of its stateful parts. A part implements the methods that it needs."""
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import Event
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import KubernetesObject
+
+
+class ObservedChange(NamedTuple):
+    """An object that is new, different or removed. `before` is the pod or claim that had its name."""
+
+    value: KubernetesObject
+    before: Pod | ResourceClaim | None
+    is_removed: bool
+    now: float
+
+
+class LoopPart:
+    """A method that returns a `ClusterEvent` wakes the pods that wait for it; None wakes nobody."""
+
+    __slots__ = ()
+
+    def before_change(self, change: ObservedChange) -> ClusterEvent | None:
+        """Observe a change that the cluster has not taken in yet."""
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent | None:
+        """Observe a change that the cluster has taken in, and for which the loop will `wake` pods."""
+
+    def observe_event(self, event: Event, now: float) -> None:
+        """Observe what is no change of an object: the end of a write, or a change of leadership."""
+
+    def advance(self, now: float) -> ClusterEvent | None:
+        """Let time pass, before each event and each call of `decide`; not while a plan is being made."""
+
+    def begin(self) -> None:
+        """Get ready for a call of `decide` by the leader; not while a plan is being made."""
+
+    def update(self, now: float) -> None:
+        """Act on what has changed, once all parts have begun and before any job has its turn."""
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
+        """Observe what that call is about to return, and return it with the part's own changes."""
+        return decisions
+
+    def next_time(self) -> float | None:
+        """Return when there is something to decide if nothing happens, None for never."""
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the part's fields of `SchedulerState`."""
+        return {}
+
+
+class LoopParts:
+    """The parts in their order, and for each method those that implement it: an event pays for no others."""
+
+    def __init__(self, *parts: LoopPart | None) -> None:
+        self.all = tuple(part for part in parts if part is not None)
+        self.before_change = self._with("before_change")
+        self.after_change = self._with("after_change")
+        self.observing = self._with("observe_event")
+        self.advancing = self._with("advance")
+        self.beginning = self._with("begin")
+        self.updating = self._with("update")
+        self.settling = self._with("settled")
+        self.timed = self._with("next_time")
+
+    def _with(self, method: str) -> tuple[LoopPart, ...]:
+        return tuple(part for part in self.all if getattr(type(part), method) is not getattr(LoopPart, method))

@@ -1,0 +1,63 @@
+"""The places that are held for the later members of a leader's group, and when they are of use no longer."""
+
+from collections import Counter
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import charge_for, is_usable, place_hold
+from dra_scheduling.gangs.stand_ins import active_members
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.stand_in_pods import STAND_IN
+from dra_scheduling.model.holds import LEADER, Hold
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.state.assignments import Assignment
+
+
+def holds_of(cluster: Cluster, job: JobKey) -> list[Hold]:
+    """Return the places that are held for the later members of a job."""
+    return [one for one in cluster.holds.held_for(job) if one.kind == LEADER] if cluster.holds.has_for(job) else []
+
+
+def hold_for(cluster: Cluster, place: Assignment) -> Hold:
+    """Return the hold of a stand-in's place, which is still assumed. Only an event ends it."""
+    job = cluster.jobs.job_of(place.pod)
+    own = [entry for entry, key in zip(place.claims, place.claim_keys, strict=True) if not _is_in_use(cluster, key)]
+    return place_hold(
+        LEADER,
+        place.pod.metadata.uid,
+        replace(place, claims=tuple(own)),
+        beneficiary=job.key,
+        reason=f"for the later members of {job.key}",
+        until=None,
+        subgroup=cluster.jobs.leaf_of(job, place.pod),
+        charge=charge_for(cluster, place.pod),
+    )
+
+
+def needed_holds(cluster: Cluster, job: Job, holds: Sequence[Hold]) -> list[Hold] | None:
+    """Return the holds that complete the job's whole minimum; None if all of them together do not.
+
+    So it is when the leader has lost its place or a held node is gone. A part of a minimum is worth no holds.
+    """
+    jobs, placements, root = cluster.jobs, cluster.placements, cluster.jobs.whole(job).root
+    members = active_members(cluster, job)
+    promised = Counter(jobs.leaf_of(job, pod) for pod in members if placements.promise_of(pod.metadata.uid))
+    # A victim counts until it terminates. Without the holds, its preemptor might fit and leave it running alone.
+    counts = jobs.counts(job) + promised
+    minimum = {leaf.name: leaf.minimum for leaf in root.leaves()}
+    needed: list[Hold] = []
+    for hold in holds:
+        is_lacking = counts[hold.subgroup] < minimum.get(hold.subgroup, 0)
+        if is_lacking and hold.pod and is_usable(cluster, hold.node, hold.pod):
+            counts[hold.subgroup] += 1
+            needed.append(hold)
+    return needed if members and root.is_satisfied(counts) else None
+
+
+def _is_in_use(cluster: Cluster, key: ObjectKey) -> bool:
+    """Whether a claim keeps its devices without a hold, through a real pod."""
+    claim = cluster.claims.get(key)
+    is_allocated = claim is not None and claim.status.allocation is not None
+    return is_allocated or not all(uid.startswith(STAND_IN) for uid in cluster.claims.intended_consumers(key))

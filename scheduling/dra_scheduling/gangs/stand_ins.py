@@ -1,0 +1,134 @@
+"""Makes the stand-ins of a leader's group: the pods that its controller creates later, with their claims."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.stand_in_pods import STAND_IN, is_stand_in
+from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.node_selectors import Toleration
+from dra_scheduling.model.pods import Pod, PodResourceClaimStatus, PodSpec, PodStatus
+
+MOST_STAND_INS = 20_000
+"""The size of a group is a number that any user can write. A leader of more pods starts without them."""
+
+
+class StandIn(Value, frozen=True):
+    """A pending pod, and the claims that the claim controller would make for it."""
+
+    pod: Pod
+    claims: tuple[ResourceClaim, ...] = ()
+
+    @property
+    def objects(self) -> tuple[ResourceClaim | Pod, ...]:
+        """The claims, then the pod."""
+        return (*self.claims, self.pod)
+
+
+def stand_ins_of(cluster: Cluster, job: Job) -> list[StandIn]:
+    """Return a stand-in for each later member of the job's minimum; none without a leader, or during an eviction.
+
+    The same objects give the same names and UIDs, so that a NodeClaim still names its stand-ins after a restart.
+    """
+    jobs = cluster.jobs
+    later = jobs.later_members(job) if job.fault is None else ()
+    if not later or jobs.tally(job).victims or sum(one.count for one in later) > MOST_STAND_INS:
+        return []
+    members = active_members(cluster, job)
+    if all(pod.spec.scheduling_gates for pod in members):
+        # A gated pod asks nothing of its queue yet.
+        return []
+    present = Counter(jobs.leaf_of(job, pod) for pod in members)
+    present.update(jobs.leaf_of(job, pod) for pod in jobs.members(job) if has_completed(pod))
+    whole = jobs.whole(job).root
+    minimum = {leaf.name: leaf.minimum for leaf in whole.leaves()}
+    found: list[StandIn] = []
+    for part in later:
+        first, leader = present[part.leaf], members[0]
+        spec = _as_admitted(cluster, part.template.spec, leader)
+        for number in range(first, min(first + part.count, minimum.get(part.leaf, 0))):
+            metadata = replace(
+                part.template.metadata,
+                name=f"{part.leaf or 'member'}-{number} of {leader.metadata.name} (not created yet)",
+                namespace=leader.metadata.namespace,
+                uid=f"{STAND_IN}{leader.metadata.uid} {part.leaf} {number}",
+                creation_timestamp=leader.metadata.creation_timestamp,
+            )
+            found.append(with_claims(cluster, Pod(metadata, spec)))
+            present[part.leaf] += 1
+    # Otherwise the leader would wait for pods of which nothing is known.
+    return found if whole.is_satisfied(present) else []
+
+
+def add_stand_ins(cluster: Cluster, leader: Pod) -> None:
+    """Put the stand-ins of a pending pod's group into a cluster that no loop keeps."""
+    job = cluster.jobs.get(cluster.jobs.job_of(leader).key) if cluster.is_pending(leader) else None
+    for value in (value for one in (stand_ins_of(cluster, job) if job else ()) for value in one.objects):
+        cluster.apply(value)
+
+
+def active_members(cluster: Cluster, job: Job) -> list[Pod]:
+    """Return the job's real pods that are ours, and neither finished nor terminating."""
+    real = (pod for pod in cluster.jobs.members(job) if not (is_stand_in(pod) or pod.metadata.is_deleting))
+    return [pod for pod in real if not pod.is_finished and pod.spec.scheduler_name in cluster.scheduler_names]
+
+
+def _as_admitted(cluster: Cluster, template: PodSpec, leader: Pod) -> PodSpec:
+    """Return the spec of a pod from this template, with what admission is likely to add.
+
+    A missing toleration would keep the leader waiting for ever, so a stand-in rather has one too many.
+    """
+    known = leader.spec
+    if not template.containers or template.node_name or template.scheduler_name not in cluster.scheduler_names:
+        # Nothing is known of the pod, or it is not ours to place.
+        template = PodSpec(tolerations=(Toleration(operator="Exists"),))
+    is_like_leader = _images(template) == _images(known)
+    has_same_runtime = template.runtime_class_name and template.runtime_class_name == known.runtime_class_name
+    inherited = known.tolerations if is_like_leader or has_same_runtime else ()
+    return replace(
+        template,
+        scheduler_name=known.scheduler_name,
+        priority=known.priority,
+        priority_class_name=known.priority_class_name,
+        preemption_policy=known.preemption_policy,
+        overhead=known.overhead if has_same_runtime else template.overhead,
+        tolerations=tuple(dict.fromkeys((*template.tolerations, *inherited, *_for_extended_resources(template)))),
+        scheduling_gates=(),
+        volumes=tuple(one for one in template.volumes if one.ephemeral is None),
+    )
+
+
+def _images(spec: PodSpec) -> Sequence[tuple[str, str]]:
+    return [(one.name, one.image) for one in spec.containers]
+
+
+def _for_extended_resources(spec: PodSpec) -> Iterator[Toleration]:
+    """Yield what the admission plugin ExtendedResourceToleration adds."""
+    for name in filter(is_extended_name, pod_requests(Pod(ObjectMeta(), spec)).amounts):
+        yield Toleration(key=name, operator="Exists", effect="NoSchedule")
+
+
+def with_claims(cluster: Cluster, pod: Pod) -> StandIn:
+    """Return the stand-in with a claim from each template that exists. For a missing one it waits, like a real pod."""
+    meta, claims = pod.metadata, dict[str, ResourceClaim]()
+    owner = OwnerReference(api_version="v1", kind="Pod", name=meta.name, uid=meta.uid, controller=True)
+    for entry in pod.spec.resource_claims:
+        template = cluster.inventory.claim_templates.get(ObjectKey(meta.namespace, entry.resource_claim_template_name))
+        if template is not None:
+            metadata = ObjectMeta(
+                name=f"{entry.name} of {meta.name}",
+                namespace=meta.namespace,
+                uid=f"{meta.uid} {entry.name}",
+                owner_references=(owner,),
+            )
+            claims[entry.name] = ResourceClaim(metadata=metadata, spec=template.spec.spec)
+    statuses = tuple(PodResourceClaimStatus(name, claim.metadata.name) for name, claim in claims.items())
+    return StandIn(replace(pod, status=PodStatus(resource_claim_statuses=statuses)), tuple(claims.values()))

@@ -1,0 +1,128 @@
+"""Kubernetes' own kinds. The rules for Jobs are those of its `pkg/controller/job`."""
+
+import math
+from typing import NamedTuple
+
+from dra_scheduling.jobs.families.family import (
+    INFERENCE,
+    GroupedBy,
+    Kinds,
+    OwnerKind,
+    Replacement,
+    WorkloadFamily,
+    whole_number,
+)
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
+from dra_scheduling.model.workloads import BatchJob, BatchJobSpec, PodFailurePolicy
+
+DEPLOYMENT = OwnerKind("apps", "Deployment", GroupedBy.POD, priority_class=INFERENCE, replacement=Replacement.FREE)
+JOB = OwnerKind("batch", "Job", replacement=Replacement.AT_A_COST)
+COMPLETION_INDEX = "batch.kubernetes.io/job-completion-index"
+INDEX_FAILURES = "batch.kubernetes.io/job-index-failure-count"
+INDEX_IGNORED_FAILURES = "batch.kubernetes.io/job-index-ignored-failure-count"
+DEFAULT_BACKOFF_LIMIT = 6
+FIRST_BACKOFF_SECONDS, LONGEST_BACKOFF_SECONDS = 10.0, 600.0
+_MOST_DOUBLINGS = 6
+_EXIT_CODES_OF_EVICTION = (137, 143)
+_IGNORE, _COUNT, _FAIL = "Ignore", "Count", "FailJob"
+
+
+class BuiltIn(WorkloadFamily):
+    """They are gangs only by an annotation."""
+
+    kinds: Kinds = (
+        DEPLOYMENT,
+        JOB,
+        OwnerKind("batch", "CronJob", replacement=Replacement.AT_A_COST),
+        OwnerKind("apps", "ReplicaSet", replacement=Replacement.FREE),
+        OwnerKind("apps", "StatefulSet", replacement=Replacement.FREE),
+        OwnerKind("", "ReplicationController", replacement=Replacement.FREE),
+        OwnerKind("apps", "DaemonSet", GroupedBy.POD, replacement=Replacement.AT_A_COST),
+        OwnerKind("", "Node", GroupedBy.POD),
+    )
+
+
+class JobProgress(NamedTuple):
+    """What a Job has done for its gang, and whether more of its pods are to come."""
+
+    succeeded: int = 0
+    is_active: bool = False
+
+
+def progress_of(job: BatchJob) -> JobProgress:
+    """Return the progress of a Job. One that is complete counts with all its pods, even if fewer had to succeed."""
+    if job.metadata.is_deleting:
+        return JobProgress()
+    if _is_complete(job):
+        return JobProgress(max(job.status.succeeded, job.spec.parallelism))
+    return JobProgress(job.status.succeeded, _creates_pods(job))
+
+
+def replacement_by(job: BatchJob, pod: Pod, *, is_lost: bool) -> Replacement:
+    """Return what follows the eviction of a Job's pod. It is free if the Job survives the loss of all its pods."""
+    spec, action = job.spec, _action_on_eviction(job.spec.pod_failure_policy)
+    if not _creates_pods(job) or action not in {_IGNORE, _COUNT}:
+        return Replacement.NONE
+    if action == _IGNORE:
+        return Replacement.FREE
+    failed, limit, per_index = _failures(job), _backoff_limit(spec), spec.backoff_limit_per_index
+    if per_index is not None and whole_number(pod.metadata.annotations.get(INDEX_FAILURES, "")) >= per_index:
+        return Replacement.NONE
+    # The status may have counted a lost pod already.
+    if (max(failed, 1) if is_lost else failed + 1) > limit:
+        return Replacement.NONE
+    remaining = math.inf if spec.completions is None else spec.completions - job.status.succeeded
+    return Replacement.FREE if failed + min(spec.parallelism, remaining) <= limit else Replacement.AT_A_COST
+
+
+def backoff_seconds(job: BatchJob, pod: Pod) -> float:
+    """Return the longest time for which the Job waits before it replaces the pod."""
+    if not _creates_pods(job):
+        return 0.0
+    if job.spec.backoff_limit_per_index is not None:
+        notes = pod.metadata.annotations
+        earlier = sum(whole_number(notes.get(key, "")) for key in (INDEX_FAILURES, INDEX_IGNORED_FAILURES))
+    elif any(rule.action == _IGNORE for rule in job.spec.pod_failure_policy.rules):
+        # Ignored failures lengthen the back-off, too, and no object counts them.
+        earlier = _MOST_DOUBLINGS
+    else:
+        earlier = _failures(job)
+    return min(FIRST_BACKOFF_SECONDS * (1 << min(max(earlier, 0), _MOST_DOUBLINGS)), LONGEST_BACKOFF_SECONDS)
+
+
+def _is_complete(job: BatchJob) -> bool:
+    wanted = job.spec.completions
+    return job.status.holds("Complete", "SuccessCriteriaMet") or 0 < (wanted or 0) <= job.status.succeeded
+
+
+def _creates_pods(job: BatchJob) -> bool:
+    # Without a number of completions, the first success ends the creation of pods.
+    is_draining = job.spec.completions is None and job.status.succeeded > 0
+    has_ended = _is_complete(job) or job.status.holds("Failed", "FailureTarget") or job.metadata.is_deleting
+    return not (has_ended or is_draining or job.spec.suspend)
+
+
+def _failures(job: BatchJob) -> int:
+    return job.status.failed + len(job.status.uncounted_terminated_pods.failed)
+
+
+def _backoff_limit(spec: BatchJobSpec) -> float:
+    if spec.backoff_limit is not None:
+        return spec.backoff_limit
+    return DEFAULT_BACKOFF_LIMIT if spec.backoff_limit_per_index is None else math.inf
+
+
+def _action_on_eviction(policy: PodFailurePolicy) -> str:
+    """Return the worst action that the policy takes on a pod that ends by SIGTERM or SIGKILL after an eviction."""
+    actions = {_action(policy, code) for code in _EXIT_CODES_OF_EVICTION}
+    return _FAIL if actions - {_IGNORE, _COUNT} else _COUNT if _COUNT in actions else _IGNORE
+
+
+def _action(policy: PodFailurePolicy, exit_code: int) -> str:
+    for rule in policy.rules:
+        codes = rule.on_exit_codes
+        if codes is not None and (exit_code in codes.values) == (codes.operator == "In"):
+            return rule.action
+        if any(one.type == DISRUPTION_TARGET and one.status == "True" for one in rule.on_pod_conditions):
+            return rule.action
+    return _COUNT

@@ -1,0 +1,239 @@
+"""What a family of workloads has to say, and the values that it says it in."""
+
+import re
+from collections.abc import Mapping, Sequence
+from enum import Enum, IntEnum, auto
+from typing import ClassVar, NamedTuple
+
+import msgspec
+
+from dra_scheduling.jobs.job import Segments
+from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.podgroups import NO_CONSTRAINT, PodGroupSpec, SubGroup, TopologyConstraint
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_descriptions import NO_DESCRIPTION, Description
+from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate
+
+TRAIN, BUILD, INFERENCE = "train", "build", "inference"
+MOST_SUBGROUPS = 10_000
+MOST_DIGITS = 9
+_NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
+
+
+class GroupedBy(Enum):
+    """What a job is, for the pods of one kind of owner."""
+
+    POD = auto()
+    """Each pod, unless an annotation asks for a gang."""
+    OWNER = auto()
+    """All pods of the owner, with a minimum of 1 unless an annotation asks for a gang."""
+    SPEC = auto()
+    """A gang that the owner's spec describes. Its pods wait for the PodGroup."""
+
+
+class Replacement(IntEnum):
+    """What follows the eviction of a pod."""
+
+    NONE = 0
+    """No other pod, or nobody knows."""
+    AT_A_COST = 1
+    """Another pod, but the workload may fail, or the pod cannot run anywhere else."""
+    FREE = 2
+
+
+class OwnerKind(msgspec.Struct, frozen=True):
+    """One kind of owner. The role `podgroups` watches those with a `plural`, in the first version that is served."""
+
+    group: str
+    kind: str
+    grouped_by: GroupedBy = GroupedBy.OWNER
+    plural: str = ""
+    versions: tuple[str, ...] = ("v1",)
+    priority_class: str = TRAIN
+    is_relayed: bool = False
+    """Whether the role relays its labels to the scheduler, because its controller does not copy them to the pods."""
+    replacement: Replacement = Replacement.NONE
+    """For the pods that it controls directly."""
+    has_helper_pods: bool = False
+    """Whether it has pods outside its gang. They are in the queue of that gang."""
+    ends_broken_gangs: bool = False
+    """Whether its controller deals with a gang below its minimum, so that none is stale by default."""
+
+
+Kinds = tuple[OwnerKind, ...]
+
+
+class UngroupableError(ValueError):
+    """A workload from which no PodGroup follows; the text says why."""
+
+
+class GangShape(msgspec.Struct, frozen=True):
+    """`minimum` counts pods, or direct subgroups if there are any; None is all of those. It holds for the start."""
+
+    minimum: int | None = None
+    subgroups: tuple[SubGroup, ...] = ()
+    segments: Segments | None = None
+    constraint: TopologyConstraint = NO_CONSTRAINT
+    description: Description = NO_DESCRIPTION
+
+
+class ShapeInput(NamedTuple):
+    """A workload, the terms of it and its owners, and the pods that the group has so far, which no family reads."""
+
+    workload: CustomWorkload
+    terms: OwnerTerms
+    pods: Sequence[Pod] = ()
+    gang: str = ""
+    """As in `MemberPlace`."""
+
+
+class Run(NamedTuple):
+    """The start of a workload that a pod belongs to. The greatest one among the members is the current one."""
+
+    is_leader: bool = False
+    attempt: int = -1
+    """The number of restarts before it; -1 if not known."""
+    revision: str = ""
+    size: int = 0
+    """How many pods the gang had to have when the pod was created; 0 if not known."""
+
+    def is_before(self, current: "Run") -> bool:
+        """Whether its pods are left over, and about to be deleted."""
+        if current.is_leader and self.revision and current.revision:
+            return self.revision != current.revision
+        return 0 <= self.attempt < current.attempt
+
+
+class MemberPlace(NamedTuple):
+    """Where in its workload a pod, or a Job, belongs."""
+
+    subgroup: str = ""
+    part: str = ""
+    ordinal: int = 0
+    """Among the pods of the subgroup."""
+    replica: str = ""
+    """The indivisible set that it belongs to, if its part has such."""
+    is_first: bool = False
+    """Whether it is the pod that an exclusive subgroup begins with."""
+    run: Run = Run()
+    gang: str = ""
+    """Tells the gangs of one workload apart."""
+
+
+class WorkloadFamily:
+    """The defaults are those of an owner of which nothing is known."""
+
+    kinds: Kinds = ()
+    label: ClassVar[str] = ""
+    """Marks the pods of a family that their owners do not give away."""
+    vital: ClassVar[Mapping[str, frozenset[str]]] = {}
+    """By label, the values that mark a pod which its workload cannot lose."""
+
+    def describe(self, given: ShapeInput) -> GangShape:
+        """Return the gang of a workload. Raises `UngroupableError`."""
+        return annotated_shape(given.terms)
+
+    def resized(self, description: Description, size: int) -> GangShape | None:  # noqa: ARG002 - a default
+        """Return the gang for pods that were created with this size; None if the spec of the group holds."""
+        return None
+
+    def segments_of_kai(self, spec: PodGroupSpec) -> Segments | None:  # noqa: ARG002 - a default
+        """Return the segments of a group that KAI has written. It labels pods with theirs, but not our new ones."""
+        return None
+
+    def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - a default
+        """Return the place of a pod, None if it is no member of the gang."""
+        return MemberPlace(run=Run(size=whole_number(terms.min_member or terms.min_scale)))
+
+    def place_of_job(self, meta: ObjectMeta) -> MemberPlace | None:  # noqa: ARG002 - a default
+        """Return the place of the pods of a Job that the workload controls, None if they are no members."""
+        return None
+
+    def gang_owner(self, meta: ObjectMeta) -> OwnerReference | None:  # noqa: ARG002 - a default
+        """Return the object that describes the gang of a pod with the family's `label`."""
+        return None
+
+    def application(self, pod: Pod, terms: OwnerTerms) -> str:  # noqa: ARG002 - a default
+        """Return the name of the job, which is no gang, of a pod with the family's `label`."""
+        return ""
+
+    def replacement(self, pod: Pod) -> Replacement | None:  # noqa: ARG002 - a default
+        """Return what follows the eviction of a pod with the family's `label`; None if its controller decides."""
+        return None
+
+    def parent(self, meta: ObjectMeta) -> OwnerReference | None:  # noqa: ARG002 - a default
+        """Return the owner to go on with, for an object whose controller is not watched."""
+        return None
+
+    def above_controller(self, meta: ObjectMeta) -> OwnerReference | None:  # noqa: ARG002 - a default
+        """Return a higher owner that a pod's labels name. A restart may have deleted the pod's controller."""
+        return None
+
+    def later_pod(self, template: MemberTemplate, leader: Pod, leaf: str, description: Description) -> MemberTemplate:  # noqa: ARG002 - a default
+        """Return the template of a later member with what the controller and its webhooks add."""
+        return template
+
+
+def annotated_shape(terms: OwnerTerms) -> GangShape:
+    """Return the shape that annotations give to any other owner. Raises `UngroupableError`."""
+    return GangShape(
+        annotated(terms.min_member, MIN_MEMBER_ANNOTATION, annotated(terms.min_scale, MIN_SCALE_ANNOTATION, 1))
+    )
+
+
+def subgroup_name(text: str) -> str:
+    """Return the name of a role or replica type as a subgroup may be called."""
+    return _NOT_IN_NAMES.sub("-", text.lower()).strip("-")
+
+
+def whole_number(text: str, default: int = 0) -> int:
+    """Return the number in a label or an annotation, or the default if it is none."""
+    return int(text) if text.isdecimal() and len(text) <= MOST_DIGITS else default
+
+
+def annotated(text: str, key: str, default: int) -> int:
+    """Return the number in an annotation that a user has written. Raises `UngroupableError`."""
+    if text and whole_number(text, -1) < 0:
+        raise UngroupableError(f'the annotation {key} must be a whole number, not "{text[:40]}"')
+    return whole_number(text, default)
+
+
+def limited(subgroups: int) -> int:
+    """Return the number of subgroups. Raises `UngroupableError` if they are too many."""
+    if subgroups > MOST_SUBGROUPS:
+        raise UngroupableError(f"{subgroups} subgroups would be needed, and the limit is {MOST_SUBGROUPS}")
+    return subgroups
+
+
+def constraint_of(terms: OwnerTerms, *templates: ObjectMeta) -> TopologyConstraint:
+    """Return the constraint that the templates of a part ask for; the outer one comes first, and wins."""
+    found = OwnerTerms(topology=terms.topology)
+    for meta in reversed(templates):
+        found = OwnerTerms.of(meta).over(found)
+    return found.constraint
+
+
+def segmentation(template: ObjectMeta, terms: OwnerTerms) -> tuple[int, TopologyConstraint]:
+    """Return the size of segments, 0 for none, and the constraint of each. Raises `UngroupableError`."""
+    own = OwnerTerms.of(template).over(terms)
+    constraint = TopologyConstraint(own.topology, own.segment_required_level, own.segment_preferred_level)
+    size = annotated(own.segment_size, "kai.scheduler/segment-size", 0)
+    return size, constraint if constraint.is_set else NO_CONSTRAINT
+
+
+def carried(template: MemberTemplate) -> MemberTemplate | None:
+    """Return what a description keeps of a template; None if it says nothing about its pods."""
+    meta = ObjectMeta(labels=template.metadata.labels)
+    return MemberTemplate(meta, template.spec) if template.spec.containers else None
+
+
+def has_ended(workload: CustomWorkload, *conditions: str) -> bool:
+    """Whether one of these conditions of the workload is true."""
+    return any(one.type in conditions and one.status == "True" for one in workload.status.conditions)
+
+
+def may_have_grown(workload: CustomWorkload, *, is_elastic: bool) -> bool:
+    """Whether the workload may have been scaled. If its generation is not known, only an elastic one may."""
+    generation = workload.metadata.generation
+    return generation > 1 if generation else is_elastic

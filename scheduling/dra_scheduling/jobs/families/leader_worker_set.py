@@ -1,0 +1,165 @@
+"""LeaderWorkerSet. Each replica is a gang of a leader and its workers."""
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from dra_scheduling.jobs.families.family import (
+    GangShape,
+    GroupedBy,
+    Kinds,
+    MemberPlace,
+    OwnerKind,
+    Replacement,
+    Run,
+    ShapeInput,
+    WorkloadFamily,
+    carried,
+    constraint_of,
+    limited,
+    segmentation,
+    whole_number,
+)
+from dra_scheduling.jobs.job import Segments
+from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.node_selectors import LabelSelector
+from dra_scheduling.model.node_selectors import NodeSelectorRequirement as Requirement
+from dra_scheduling.model.pod_topology import PodAffinity, PodAffinityTerm
+from dra_scheduling.model.podgroups import NO_CONSTRAINT, SubGroup
+from dra_scheduling.model.pods import Affinity, Pod
+from dra_scheduling.model.workload_descriptions import DescribedPart, Description, LeaderLayout
+from dra_scheduling.model.workload_specs import MOST_REPLICAS, MemberTemplate
+
+_PREFIX = "leaderworkerset.sigs.k8s.io/"
+LWS_NAME, LWS_GROUP, LWS_WORKER = f"{_PREFIX}name", f"{_PREFIX}group-index", f"{_PREFIX}worker-index"
+LWS_SIZE, REVISION = f"{_PREFIX}size", f"{_PREFIX}template-revision-hash"
+GROUP_KEY, SEGMENT_KEY = f"{_PREFIX}group-key", f"{_PREFIX}subgroup-key"
+EXCLUSIVE_TOPOLOGY, EXCLUSIVE_SEGMENTS = f"{_PREFIX}exclusive-topology", f"{_PREFIX}subgroup-exclusive-topology"
+LEADER, WORKERS = "leader", "workers"
+_TOGETHER, _GANG = "replica", "group-"
+
+
+class LeaderWorkerSets(WorkloadFamily):
+    """The rules are those of LeaderWorkerSet 0.10."""
+
+    kinds: Kinds = (
+        OwnerKind(
+            "leaderworkerset.x-k8s.io",
+            "LeaderWorkerSet",
+            GroupedBy.SPEC,
+            "leaderworkersets",
+            replacement=Replacement.FREE,
+        ),
+    )
+
+    def describe(self, given: ShapeInput) -> GangShape:
+        """Return the gang of a replica that is created now."""
+        spec, notes = given.workload.spec, given.workload.metadata.annotations
+        group, workers = spec.leader_worker_template, spec.leader_worker_template.worker_template
+        annotated, segment = segmentation(workers.metadata, given.terms)
+        layout = LeaderLayout(
+            size=group.size,
+            segment_size=group.sub_group_policy.sub_group_size or min(annotated, MOST_REPLICAS),
+            is_leader_apart=group.sub_group_policy.sub_group_policy_type == "LeaderExcluded",
+            leader=constraint_of(given.terms, (group.leader_template or workers).metadata),
+            workers=constraint_of(given.terms, workers.metadata),
+            segment=segment,
+            exclusive_segment_level=notes.get(EXCLUSIVE_SEGMENTS, "") if group.sub_group_policy.sub_group_size else "",
+        )
+        is_later = spec.startup_policy == "LeaderReady" or EXCLUSIVE_TOPOLOGY in notes
+        parts = (DescribedPart(WORKERS, after_ready=(LEADER,), template=carried(workers)),) if is_later else ()
+        description = Description(
+            parts,
+            is_spare=spec.replicas is not None and whole_number(given.gang.removeprefix(_GANG)) >= spec.replicas,
+            exclusive_level=notes.get(EXCLUSIVE_TOPOLOGY, ""),
+            layout=layout,
+        )
+        return _shape(description, layout)
+
+    def resized(self, description: Description, size: int) -> GangShape | None:
+        """Return the gang of a replica of another size. In a rolling update, the spec has that of the new ones."""
+        layout = description.layout
+        if layout is None or size == layout.size:
+            return None
+        return _shape(description, replace(layout, size=size))
+
+    def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - the labels say all
+        """Return the place of a leader or a worker."""
+        labels = meta.labels
+        index = labels.get(LWS_WORKER, "")
+        part = LEADER if index == "0" else WORKERS
+        size = whole_number(meta.annotations.get(LWS_SIZE, ""))
+        run = Run(is_leader=part == LEADER, revision=labels.get(REVISION, ""), size=size)
+        return MemberPlace(part, part, whole_number(index), run=run, gang=f"{_GANG}{labels.get(LWS_GROUP, 0)}")
+
+    def parent(self, meta: ObjectMeta) -> OwnerReference | None:
+        """Return the leaders' StatefulSet, which is named after the set, for that of a leader pod's workers."""
+        is_of_workers = LWS_NAME in meta.labels and meta.controller is not None and meta.controller.kind == "Pod"
+        return self.above_controller(meta) if is_of_workers else None
+
+    def above_controller(self, meta: ObjectMeta) -> OwnerReference | None:
+        """Return the StatefulSet of the leaders."""
+        return OwnerReference("apps/v1", "StatefulSet", meta.labels[LWS_NAME]) if LWS_NAME in meta.labels else None
+
+    def later_pod(self, template: MemberTemplate, leader: Pod, leaf: str, description: Description) -> MemberTemplate:
+        """Return a worker with its leader's group labels, and with the terms that keep exclusive groups apart."""
+        known, layout = leader.metadata.labels, description.layout or LeaderLayout()
+        labels = {**template.metadata.labels, LWS_WORKER: "1"}
+        labels |= {key: known[key] for key in (LWS_NAME, LWS_GROUP, GROUP_KEY, REVISION) if key in known}
+        if layout.exclusive_segment_level:
+            is_with_leader = leaf == f"{WORKERS}-0" and SEGMENT_KEY in known
+            labels[SEGMENT_KEY] = known[SEGMENT_KEY] if is_with_leader else f"{leader.metadata.uid}-{leaf}"
+        affinity = template.spec.affinity
+        for key, level in ((GROUP_KEY, description.exclusive_level), (SEGMENT_KEY, layout.exclusive_segment_level)):
+            if level and key in labels:
+                affinity = exclusively(affinity, key, labels[key], level)
+        return MemberTemplate(replace(template.metadata, labels=labels), replace(template.spec, affinity=affinity))
+
+
+def exclusively(affinity: Affinity, key: str, value: str, level: str) -> Affinity:
+    """Return the affinity that gives the pods with this label a domain of their own, as the webhooks do."""
+    others = Requirement(key, "Exists"), Requirement(key, "NotIn", (value,))
+    return replace(
+        affinity,
+        pod_affinity=_with_term(affinity.pod_affinity, level, Requirement(key, "In", (value,))),
+        pod_anti_affinity=_with_term(affinity.pod_anti_affinity, level, *others),
+    )
+
+
+def _with_term(terms: PodAffinity, level: str, *requirements: Requirement) -> PodAffinity:
+    term = PodAffinityTerm(level, LabelSelector(match_expressions=requirements))
+    known = terms.required_during_scheduling_ignored_during_execution
+    return (
+        terms if term in known else replace(terms, required_during_scheduling_ignored_during_execution=(*known, term))
+    )
+
+
+def _shape(description: Description, layout: LeaderLayout) -> GangShape:
+    """Raises `UngroupableError`."""
+    if layout.size <= 1:
+        return GangShape(subgroups=(SubGroup(LEADER, "", 1, None, layout.leader),), description=description)
+    size = layout.segment_size
+    # The same constraint in both templates is meant for all pods together. So is one around the leader's segment.
+    is_shared = layout.workers == layout.leader or (size > 0 and not layout.is_leader_apart)
+    parent = _TOGETHER if layout.workers.is_set and (is_shared or size) else ""
+    groups = [SubGroup(parent, topology_constraint=layout.workers)] if parent else []
+    own = NO_CONSTRAINT if layout.workers == layout.leader else layout.leader
+    leader = SubGroup(LEADER, parent if is_shared else "", 1, topology_constraint=own)
+    if not size:
+        workers = SubGroup(WORKERS, parent, layout.size - 1, None, NO_CONSTRAINT if parent else layout.workers)
+        return GangShape(subgroups=(*groups, leader, workers), description=description)
+    # Where the workers divide evenly, the leader is an extra member of the first segment.
+    first = int(layout.is_leader_apart or (layout.size - 1) % size == 0)
+    groups.append(leader if layout.is_leader_apart else replace(leader, parent="segment-0"))
+    groups += _segments(layout, first, parent)
+    return GangShape(subgroups=tuple(groups), segments=Segments(WORKERS, size, first), description=description)
+
+
+def _segments(layout: LeaderLayout, first: int, parent: str) -> Iterator[SubGroup]:
+    starts = range(first, layout.size, layout.segment_size)
+    limited(2 * len(starts))
+    for index, start in enumerate(starts):
+        workers = min(start + layout.segment_size, layout.size) - max(start, 1)
+        yield SubGroup(f"segment-{index}", parent, topology_constraint=layout.segment)
+        yield SubGroup(f"{WORKERS}-{index}", f"segment-{index}", workers)

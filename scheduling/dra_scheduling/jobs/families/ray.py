@@ -1,0 +1,78 @@
+"""KubeRay. A RayJob or a RayService makes a RayCluster, which is the gang."""
+
+from collections.abc import Mapping
+from typing import ClassVar
+
+from dra_scheduling.jobs.families.family import (
+    MOST_SUBGROUPS,
+    GangShape,
+    GroupedBy,
+    Kinds,
+    MemberPlace,
+    OwnerKind,
+    Replacement,
+    ShapeInput,
+    WorkloadFamily,
+    constraint_of,
+    may_have_grown,
+    subgroup_name,
+)
+from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.podgroups import SubGroup
+from dra_scheduling.model.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.workload_specs import WorkloadPart
+
+RAY_GROUP, NODE_TYPE = "ray.io/group", "ray.io/node-type"
+REPLICA_NAME, REPLICA_INDEX = "ray.io/worker-group-replica-name", "ray.io/worker-group-replica-index"
+RAY_HEAD = "headgroup"
+
+
+class Ray(WorkloadFamily):
+    """The rules are those of KubeRay 1.8."""
+
+    kinds: Kinds = (
+        OwnerKind(
+            "ray.io", "RayCluster", GroupedBy.SPEC, "rayclusters", replacement=Replacement.FREE, has_helper_pods=True
+        ),
+        OwnerKind("ray.io", "RayJob", GroupedBy.POD, "rayjobs", is_relayed=True),
+        OwnerKind("ray.io", "RayService", GroupedBy.OWNER, "rayservices"),
+    )
+    vital: ClassVar[Mapping[str, frozenset[str]]] = {NODE_TYPE: frozenset({"head"})}
+
+    def describe(self, given: ShapeInput) -> GangShape:
+        """Return the head and a subgroup for each worker group."""
+        spec, terms = given.workload.spec, given.terms
+        groups = [SubGroup(RAY_HEAD, "", 1, None, constraint_of(terms, spec.head_group_spec.template.metadata))]
+        parts = []
+        for one in spec.worker_group_specs:
+            name, hosts = subgroup_name(one.group_name), 0 if one.suspend else one.num_of_hosts
+            # Without a minimum and an autoscaler, a cluster starts with all its workers, and may lose any.
+            is_fixed = not one.min_replicas and not spec.enable_in_tree_autoscaling
+            minimum = (_replicas(one) if is_fixed else one.min_replicas) * hosts
+            groups.append(SubGroup(name, "", minimum, None, constraint_of(terms, one.template.metadata)))
+            replicas = min(max(_replicas(one), one.min_replicas), MOST_SUBGROUPS) if hosts > 1 else 0
+            running = 0 if is_fixed and minimum else None
+            parts.append(DescribedPart(name, running_minimum=running, hosts=max(hosts, 1), replicas=replicas))
+        description = Description(
+            parts=tuple(one for one in parts if one != DescribedPart(one.name)),
+            is_stopped=spec.suspend,
+            is_elastic=True,
+            may_grow=may_have_grown(given.workload, is_elastic=True),
+        )
+        return GangShape(subgroups=tuple(groups), description=description)
+
+    def place(self, meta: ObjectMeta, terms: OwnerTerms) -> MemberPlace | None:  # noqa: ARG002 - the labels say all
+        """Return the pod's group. The pod that cleans Redis has the head's, but runs when the cluster is gone."""
+        labels = meta.labels
+        if labels.get(NODE_TYPE) == "redis-cleanup":
+            return None
+        # The replacement of a replica has a new name, but the same index.
+        replica = labels.get(REPLICA_INDEX, labels[REPLICA_NAME]) if REPLICA_NAME in labels else ""
+        group = subgroup_name(labels.get(RAY_GROUP, ""))
+        return MemberPlace(group, group, replica=replica)
+
+
+def _replicas(group: WorkloadPart) -> int:
+    wanted = group.replicas or 0
+    return wanted if group.max_replicas is None else min(wanted, group.max_replicas)

@@ -1,0 +1,35 @@
+"""Knative and KServe. Their pods belong to Deployments."""
+
+from dra_scheduling.jobs.families.family import INFERENCE, GroupedBy, Kinds, OwnerKind, WorkloadFamily
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+
+KNATIVE_SERVICE_LABEL = "serving.knative.dev/service"
+KNATIVE_SERVICE = OwnerKind(
+    "serving.knative.dev", "Service", GroupedBy.POD, "services", ("v1",), INFERENCE, is_relayed=True
+)
+
+
+class Serving(WorkloadFamily):
+    """They are gangs only by Knative's annotation `min-scale`."""
+
+    kinds: Kinds = (
+        OwnerKind("serving.knative.dev", "Revision", GroupedBy.POD, priority_class=INFERENCE),
+        KNATIVE_SERVICE,
+        OwnerKind("serving.kserve.io", "InferenceService", GroupedBy.POD, priority_class=INFERENCE),
+        OwnerKind(
+            "serving.kserve.io",
+            "LLMInferenceService",
+            GroupedBy.POD,
+            "llminferenceservices",
+            ("v1alpha2", "v1alpha1"),
+            INFERENCE,
+            is_relayed=True,
+        ),
+    )
+
+    def parent(self, meta: ObjectMeta) -> OwnerReference | None:
+        """Return the Service of a revision's Deployment. This saves the watches of Revisions and Configurations."""
+        owner = meta.controller
+        if owner is None or owner.kind != "Revision" or KNATIVE_SERVICE_LABEL not in meta.labels:
+            return None
+        return OwnerReference(owner.api_version, KNATIVE_SERVICE.kind, meta.labels[KNATIVE_SERVICE_LABEL])

@@ -1,0 +1,54 @@
+"""What follows the eviction of a pod, by its controller and by the description of its workload."""
+
+from collections.abc import Mapping
+
+from dra_scheduling.jobs.families.built_in import JOB, backoff_seconds, replacement_by
+from dra_scheduling.jobs.families.family import MemberPlace, Replacement
+from dra_scheduling.jobs.owner_kinds import labelled_family, owner_kind
+from dra_scheduling.jobs.stages import Stages
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import BatchJob
+
+BatchJobs = Mapping[ObjectKey, BatchJob]
+
+
+def replacement_of(
+    pod: Pod, jobs: BatchJobs, stages: Stages | None, place: MemberPlace, *, is_lost: bool
+) -> Replacement:
+    """Return what follows the loss of a pod, which with `is_lost` has begun already."""
+    found = _by_controller(pod, jobs, is_lost=is_lost)
+    if stages is None or pod.metadata.controller is None:
+        return found
+    description, part = stages.description, stages.parts.get(place.part)
+    if description.is_stopped or description.is_spare:
+        return Replacement.NONE
+    if place.run.attempt > description.attempt:
+        return found
+    if 0 <= place.run.attempt < description.attempt:
+        # The restart that replaces it has begun, and may be the last one.
+        return max(found, Replacement.AT_A_COST)
+    return Replacement.FREE if part is not None and part.survives_loss else found
+
+
+def seconds_until_replaced(pod: Pod, jobs: BatchJobs) -> float:
+    """Return how long the pod's controller may wait before it creates a replacement."""
+    job = _job_of(pod, jobs)
+    return 0.0 if job is None else backoff_seconds(job, pod)
+
+
+def _by_controller(pod: Pod, jobs: BatchJobs, *, is_lost: bool) -> Replacement:
+    family, owner = labelled_family(pod.metadata), pod.metadata.controller
+    if family is not None and (said := family.replacement(pod)) is not None:
+        return said
+    if (job := _job_of(pod, jobs)) is not None:
+        return replacement_by(job, pod, is_lost=is_lost)
+    return Replacement.NONE if owner is None else owner_kind(owner).replacement
+
+
+def _job_of(pod: Pod, jobs: BatchJobs) -> BatchJob | None:
+    owner = pod.metadata.controller
+    if owner is None or owner_kind(owner) is not JOB:
+        return None
+    job = jobs.get(ObjectKey(pod.metadata.namespace, owner.name))
+    return job if job is not None and (owner.uid == job.metadata.uid or not (owner.uid and job.metadata.uid)) else None

@@ -1,0 +1,42 @@
+"""EvictionRecord (dra-scheduler.dev/v1alpha1): what the scheduler remembers of a job's evictions beyond its pods."""
+
+from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
+from dra_scheduling.model.ids import ObjectKey
+
+
+class DecidedEviction(Value, frozen=True, kw_only=True):
+    """An eviction that is not complete. Each of `units` has the UIDs of pods that go together.
+
+    If it `counts`, the brake counts it once a pod has gone.
+    """
+
+    time: str = ""
+    units: tuple[tuple[str, ...], ...] = ()
+    counts: bool = False
+
+
+class EvictionRecordSpec(Value, frozen=True, kw_only=True):
+    """Times are RFC 3339. Pods that have started since `spared_since` are not evicted before `spared_until`.
+
+    `pauses` says how often that was so in a row. `revision` grows with each change.
+    """
+
+    job: OwnerReference = OwnerReference()
+    evictions: tuple[str, ...] = ()
+    pauses: int = 0
+    spared_since: str = ""
+    spared_until: str = ""
+    under_way: DecidedEviction | None = None
+    revision: int = 0
+
+
+class EvictionRecord(Value, frozen=True):
+    """The record of one group, one controller of lone pods, or one name of a pod without a controller."""
+
+    metadata: ObjectMeta
+    spec: EvictionRecordSpec = EvictionRecordSpec()
+
+    @property
+    def key(self) -> ObjectKey:
+        """Namespace and name."""
+        return ObjectKey(self.metadata.namespace, self.metadata.name)

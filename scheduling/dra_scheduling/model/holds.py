@@ -1,0 +1,99 @@
+"""Holds: room, devices or a whole node, kept from other pods for a reason and for a time."""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
+
+COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
+"""The kinds of holds. Each has one part of the loop that makes them."""
+CONTROLLER = "controller"
+"""The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
+
+
+class Beneficiary(NamedTuple):
+    """For whom something is held. It equals the key of a job, be that a group or a lone pod."""
+
+    namespace: str = ""
+    name: str = ""
+    kind: str = ""
+
+
+NOBODY = Beneficiary()
+
+
+class HoldCharge(Value, frozen=True, kw_only=True):
+    """What a hold counts as in a queue, and the rank by which other jobs may take it."""
+
+    queue: str
+    amounts: dict[str, int] = {}
+    priority: int = 0
+    preemptibility: str = ""
+
+
+class Hold(Value, frozen=True, kw_only=True):
+    """One entry of the book of holds; `kind` and `id` identify it. Times are seconds since 1970.
+
+    `reason` completes the sentence "held ...", for the pods that it keeps out.
+    """
+
+    kind: str
+    id: str
+    node: str
+    reason: str = ""
+    beneficiary: Beneficiary = NOBODY
+    subgroup: str = ""
+    until: float | None = None
+    """None if only an event ends it."""
+    since: float | None = None
+    """When its `former_pod` gave the place back."""
+    pod: Pod | None = None
+    """The room, ports and labels of such a pod are held."""
+    of_node: tuple[NodeAllocatableResourceClaimStatus, ...] = ()
+    allocations: dict[str, AllocationResult] = {}
+    """The devices, by the name of their holder in the ledger."""
+    charge: HoldCharge | None = None
+    is_whole_node: bool = False
+    passing_priority: int | None = None
+    """Jobs of this priority or a higher one may use a whole node that is held."""
+    passing_pods: frozenset[str] = frozenset()
+    """So may the pods with these UIDs."""
+    former_pod: ObjectKey | None = None
+    """The pod that had the place. `id` is its UID then, and the room is held only once it has left."""
+    former_group: str = ""
+    """The PodGroup of Kubernetes that this pod named."""
+
+    @property
+    def key(self) -> ObjectKey:
+        """Its name among the pods, for rules and charges. No real name has a space."""
+        return hold_key(self.kind, self.id, self.beneficiary.namespace)
+
+    def charge_beside(self, takes_room: Callable[[str], bool]) -> HoldCharge | None:
+        """Return what it is charged, given which pods take room. A moved pod pays itself as long as it is there."""
+        return None if self.kind == MOVE and takes_room(self.id) else self.charge
+
+    def lets_pass(self, job: tuple[str, str, str], priority: int, pod_uid: str) -> bool:
+        """Whether a pod of this job may use the whole node that is held."""
+        outranks = self.passing_priority is not None and priority >= self.passing_priority
+        return outranks or job == self.beneficiary or pod_uid in self.passing_pods
+
+
+def hold_key(kind: str, id_: str, namespace: str = "") -> ObjectKey:
+    """Return the key of a hold, given the namespace of its beneficiary."""
+    return ObjectKey(namespace, f"{kind} {id_}")
+
+
+class HoldSetSpec(Value, frozen=True):
+    """The holds on one node."""
+
+    holds: tuple[Hold, ...] = ()
+
+
+class HoldSet(Value, frozen=True):
+    """A HoldSet (dra-scheduler.dev/v1alpha1). It has the name of its node, and only the scheduler writes it."""
+
+    metadata: ObjectMeta
+    spec: HoldSetSpec = HoldSetSpec()

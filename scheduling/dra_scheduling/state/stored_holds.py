@@ -1,0 +1,72 @@
+"""Keeps the holds of each node in a HoldSet, from which a restarted scheduler and `dra` rebuild them.
+
+A cluster follows the objects until its scheduler begins to decide. From then on the objects follow the book: what the
+watch shows of them is the echo of an earlier write, which would bring back a hold that has been used up since.
+"""
+
+from msgspec import json
+from msgspec.structs import replace
+
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.holds import Hold, HoldSet, HoldSetSpec
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.state.hold_book import HoldBook
+
+MOST_BYTES = 750_000
+"""Half of what etcd takes of one object. The holds of ordinary pods have 1 to 2 kB each."""
+
+
+class StoredHolds:
+    """The HoldSets as they were last seen, and the nodes whose HoldSet may be out of date."""
+
+    def __init__(self, book: HoldBook) -> None:
+        self._book = book
+        self._seen: dict[str, dict[ObjectKey, Hold]] = {}
+        self._outdated: set[str] = set()
+        self.is_writing = False
+        book.watchers.append(self._touch)
+
+    @property
+    def has_any(self) -> bool:
+        """Whether there are HoldSets."""
+        return bool(self._seen)
+
+    def set_object(self, key: ObjectKey, value: HoldSet | None) -> ClusterEvent:
+        """Take in a HoldSet, or with None its removal; return whom that could help."""
+        node = key.name
+        holds = None if value is None else {one.key: replace(one, node=node) for one in value.spec.holds}
+        before, after = exchange(self._seen, node, holds) or {}, holds or {}
+        if self.is_writing:
+            self._outdated.add(node)
+            return ClusterEvent.NOTHING
+        gone = (self._book.get(name) for name in before if name not in after)
+        self._book.end(*(one for one in gone if one is not None and one.node == node))
+        self._book.put(*(one for name, one in after.items() if before.get(name) != one))
+        return self._book.take_freed()
+
+    def set_writing(self, *, is_writing: bool) -> None:
+        """Let the objects follow the book from now on, or the book the objects."""
+        self.is_writing = is_writing
+        self._outdated = {*self._seen, *self._book.nodes} if is_writing else set()
+
+    def take_outdated(self) -> dict[str, HoldSet | None]:
+        """Return, by node, the HoldSets as they should be where that may have changed; None for no object."""
+        nodes, self._outdated = sorted(self._outdated), set()
+        return {node: self.hold_set(node) for node in nodes}
+
+    def hold_set(self, node: str) -> HoldSet | None:
+        """Return the node's object. If not all holds fit, devices that may be in use come first, then the smallest."""
+        # A whole node is held by what its NodeClaim says.
+        holds = [one for one in self._book.on(node) if not one.is_whole_node]
+        sizes = {one.key: len(json.encode(one, enc_hook=str)) for one in holds}
+        if sum(sizes.values()) > MOST_BYTES:
+            holds.sort(key=lambda one: (one.pod is None, -sizes[one.key]), reverse=True)
+            while sum(sizes.values()) > MOST_BYTES:
+                del sizes[holds.pop().key]
+        return HoldSet(ObjectMeta(name=node), HoldSetSpec(tuple(holds))) if holds else None
+
+    def _touch(self, before: Hold | None, now: Hold | None) -> None:
+        if self.is_writing:
+            self._outdated.update(one.node for one in (before, now) if one is not None)

@@ -1,0 +1,129 @@
+"""The check that every eviction passes on the final decision: rights, whole units, budgets and the brake.
+
+Searches only propose. This reads the cluster again, and trusts nothing that they have concluded.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.model.bindrequests import CONSOLIDATE, RECLAIM
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.brake import Brake, spared_message
+from dra_scheduling.victims.budgets import budgets_left
+from dra_scheduling.victims.handover import evicting_nominees, victims_staying
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt
+from dra_scheduling.victims.rights import FOREIGN, Consolidate, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
+from dra_scheduling.victims.units import Tier, Unit, occupants_of
+from dra_scheduling.victims.victim_search import Victims
+from dra_scheduling.victims.whole_units import below_minimum, left_behind, staying_members
+
+
+class ForJob(msgspec.Struct, frozen=True):
+    """Victims that make room for a job."""
+
+    occupants: Occupants
+    preemptor: Preemptor
+    found: Victims
+
+
+class Stranded(msgspec.Struct, frozen=True):
+    """Members that run in vain: their gang or subgroup is below its minimum, or its eviction `has_begun`."""
+
+    job: Job
+    pods: Sequence[Pod]
+    has_begun: bool = False
+
+
+def eviction_refusal(cluster: Cluster, eviction: ForJob | Stranded, settings: EvictionSettings, now: float) -> str:
+    """Return why the eviction may not be carried out, empty if it may. No statement may be open."""
+    if settings.mode is EvictionMode.OFF:
+        return "eviction is off"
+    if isinstance(eviction, Stranded):
+        return next(_of_stranded(cluster, eviction, settings, now), "")
+    with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
+        return next(_of_victims(cluster, eviction, settings, now), "")
+
+
+def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Iterator[str]:
+    occupants, preemptor, found = eviction.occupants, eviction.preemptor, eviction.found
+    occupants.refresh()
+    victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
+    if not victims:
+        return
+    rights = _rights(eviction, victims)
+    yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.standing], str))
+    units = _units(occupants, rights, found, victims)
+    protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
+    running = [one for one in victims if one.pod.spec.node_name]
+    if found.reason == CONSOLIDATE:
+        yield from (f"{one.pod.key}: without another place" for one in running if one.uid not in found.moves)
+    for job, pods in _by_job(running):
+        yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
+    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and found.reason != CONSOLIDATE
+    forced = {one.uid for one in found.violating if may_violate}
+    yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
+
+
+def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSettings, now: float) -> Iterator[str]:
+    job, pods, jobs = eviction.job, eviction.pods, cluster.jobs
+    yield from (f"{pod.key}: {FOREIGN}" for pod in pods if pod.spec.scheduler_name not in cluster.scheduler_names)
+    yield from (f"{pod.key} is no member of {job.key}" for pod in pods if jobs.job_of(pod).key != job.key)
+    if not eviction.has_begun:
+        if settings.brake and (until := Brake(cluster, now).spared_until(pods)):
+            yield spared_message(until)
+        staying = staying_members(cluster, job)
+        lacking = below_minimum(cluster, job, pods, Counter(jobs.leaf_of(job, pod) for pod in staying))
+        gone, allowed = {pod.key for pod in pods}, {pod.key for pod in lacking}
+        yield from (f"{pod.key} belongs to a part that has its minimum" for pod in pods if pod.key not in allowed)
+        leaves = {jobs.leaf_of(job, pod) for pod in pods}
+        rest = (pod for pod in staying if pod.key not in gone and jobs.leaf_of(job, pod) in leaves)
+        yield from (f"{pod.key} would be left behind by {job.key}" for pod in rest)
+    yield from _of_budgets(cluster, (pod for pod in pods if not cluster.placements.is_victim(pod.metadata.uid)))
+
+
+def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:
+    refusals = budgets_left(cluster).refusals(pods) if cluster.budgets else {}
+    return (f"{key}: {refusal}" for key, refusal in refusals.items())
+
+
+def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
+    """Return the rights that the reason of the eviction claims, for the pods that are really placed."""
+    occupants, reason = eviction.occupants, eviction.found.reason
+    preemptor = replace(eviction.preemptor, minimum=[one.pod for one in eviction.found.assignments])
+    if reason == CONSOLIDATE:
+        return Consolidate(occupants, preemptor)
+    if reason != RECLAIM:
+        return (SystemPreempt if preemptor.is_system else Preempt)(occupants, preemptor)
+    own = [one for one in victims if one.job.queue == preemptor.job.queue]
+    return ReclaimAndPreempt(occupants, preemptor, own) if own else Reclaim(occupants, preemptor)
+
+
+def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequence[Occupant]) -> list[Unit]:
+    """Return the proposed units with the pods as they are now. A victim that is in none is a unit by itself."""
+    tiers: dict[Occupant, Tier] = {one: rights.tiers[one.standing] for one in victims}
+    units = [
+        replace(unit, occupants=members, tier=tiers[members[0]])
+        for unit in found.units
+        if (members := tuple(one for one in occupants.of(one.pod for one in unit.occupants) if one in tiers))
+    ]
+    listed = set(occupants_of(units))
+    return units + [Unit((one,), tier) for one, tier in tiers.items() if one not in listed]
+
+
+def _by_job(victims: Iterable[Occupant]) -> Iterable[tuple[Job, list[Pod]]]:
+    found: dict[JobKey, tuple[Job, list[Pod]]] = {}
+    for one in victims:
+        if one.job.key.kind != LONE_POD:
+            found.setdefault(one.job.key, (one.job, []))[1].append(one.pod)
+    return found.values()

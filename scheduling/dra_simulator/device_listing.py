@@ -1,0 +1,99 @@
+"""`dra devices`: used and free devices by model and by node, and each device with who has it."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.slices import ResourceSlice
+from dra_simulator.device_census import DRA, DeviceEntry, plugin_gpus, published_devices
+from dra_simulator.kind_words import bare_name
+from dra_simulator.listings import Item, Listing
+from dra_simulator.output import Block, Table
+from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.snapshots import Snapshot
+
+GROUPS = {"model": ("model", "driver"), "node": ("node", "model", "driver")}
+COUNTS = ("total", "used", "free")
+HEADERS = ("DRIVER", "POOL", "DEVICE", "NODE", "CLAIMS", "STATE")
+SHOWN = 5
+
+
+class _Sums(NamedTuple):
+    """Devices counted by some of their fields."""
+
+    fields: Sequence[str]
+    items: Mapping[str, Item]
+
+    def table(self, names: Iterable[str]) -> Table:
+        items = [self.items[name] for name in names]
+        is_all_there = not any(one["unavailable"] for one in self.items.values())
+        columns = (*self.fields, *COUNTS, *(() if is_all_there else ("unavailable",)))
+        rows = tuple((*(str(one[name]) or "-" for name in columns), one["source"]) for one in items)
+        return Table(headers=(*map(str.upper, columns), "SOURCE"), rows=rows, wide=1)
+
+    def table_with(self, entries: Iterable[DeviceEntry]) -> Table:
+        touched = {_group_of(one, self.fields) for one in entries}
+        return self.table(name for name in self.items if name in touched)
+
+
+def device_listing(snapshot: Snapshot) -> Listing:
+    """Return the devices that the arguments select, or their sums. Raises `UnusableInputError`."""
+    by, entries = snapshot.arguments.by, _selected(snapshot)
+    if by in GROUPS:
+        sums = _sums(entries, GROUPS[by])
+        return Listing(sums.items, lambda names: [sums.table(names)])
+    named = {"/".join(filter(None, one[:3])): one for one in entries}
+    summaries = [] if by else [_sums(entries, fields) for fields in GROUPS.values()]
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        some = [named[name] for name in names]
+        rows = tuple(_row(one) for one in some if by or one.source == DRA)
+        devices = Table(headers=(*HEADERS, "MODEL", "PODS", "ATTRIBUTES"), rows=rows, wide=3)
+        # The sums come last, where they stay on the screen.
+        return [devices, *(one.table_with(some) for one in reversed(summaries))]
+
+    return Listing({name: one._asdict() for name, one in named.items()}, blocks_of)
+
+
+def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
+    arguments, cluster = snapshot.arguments, snapshot.cluster
+    published = published_devices(cluster, snapshot.of(ResourceSlice), snapshot.of(ResourceClaim))
+    entries = sorted((*published, *plugin_gpus(cluster)), key=lambda one: one[:4])
+    if arguments.name:
+        node, known = bare_name(arguments.name, "Node"), {*cluster.nodes, *(one.node for one in entries)} - {""}
+        if node not in known:
+            message = f"expected a node: {in_short(sorted(known), SHOWN) or 'there is none'}"
+            raise UnusableInputError(InputProblem("devices", f"Node {node}", "-", message))
+        entries = [one for one in entries if one.node == node]
+    if arguments.selector.terms:
+        nodes = {name for name, one in cluster.nodes.items() if arguments.selector.matches(one.node.metadata.labels)}
+        entries = [one for one in entries if one.node in nodes]
+    if arguments.namespace is None:
+        return entries
+    prefix = f"{arguments.namespace}/"
+    return [one for one in entries if any(name.startswith(prefix) for name in (*one.claims, *one.pods))]
+
+
+def _group_of(entry: DeviceEntry, fields: Sequence[str]) -> str:
+    return " ".join(getattr(entry, name) or "-" for name in fields)
+
+
+def _sums(entries: Iterable[DeviceEntry], fields: Sequence[str]) -> _Sums:
+    groups: dict[str, list[DeviceEntry]] = {}
+    for one in entries:
+        groups.setdefault(_group_of(one, fields), []).append(one)
+    items = {}
+    for name, members in sorted(groups.items()):
+        counts = {count: sum(getattr(one, count) for one in members) for count in COUNTS}
+        unavailable = counts["total"] - counts["used"] - counts["free"]
+        shared = {field: getattr(members[0], field) for field in (*fields, "source")}
+        items[name] = {**shared, **counts, "unavailable": unavailable}
+    return _Sums(fields, items)
+
+
+def _row(one: DeviceEntry) -> tuple[str, ...]:
+    attributes = ",".join(f"{name}={value}" for name, value in one.attributes.items())
+    device = one.device or f"({one.used} of {one.total} used)"
+    claims, pods = ", ".join(one.claims), in_short(one.pods, SHOWN)
+    return (one.driver, one.pool, device, one.node or "-", claims or "-", one.state, one.model, pods, attributes)

@@ -1,0 +1,42 @@
+"""Control characters as visible text. Whoever may create an object must not write on the screen of who reads it."""
+
+import io
+import re
+from typing import TextIO
+
+# Beside C0, DEL and C1: the separators of lines and paragraphs, and what changes the direction of text.
+BEYOND_C0 = r"\x7f-\x9f\u2028-\u202e\u2066-\u2069"
+_CONTROL = re.compile(rf"[\x00-\x1f{BEYOND_C0}]")
+_CONTROL_IN_JSON = re.compile(f"[{BEYOND_C0}]")
+
+
+def escaped(text: str) -> str:
+    r"""Return the text as one line, with each control character as Python writes it: `\n`, `\x1b`."""
+    return text if text.isprintable() else _CONTROL.sub(lambda found: ascii(found[0])[1:-1], text)
+
+
+def escaped_json(text: str) -> str:
+    """Return JSON of the same value without the control characters that JSON itself allows in a string."""
+    return _CONTROL_IN_JSON.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
+class EscapingStream(io.TextIOBase):
+    """Stands for standard error. Each write is one line, so a line break is kept only at its end."""
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+
+    def write(self, text: str) -> int:
+        """Write the text, escaped."""
+        line = text.removesuffix("\n")
+        self._stream.write(escaped(line) + text[len(line) :])
+        return len(text)
+
+    def flush(self) -> None:
+        """Flush the stream behind this one."""
+        if not self._stream.closed:
+            self._stream.flush()
+
+    def fileno(self) -> int:
+        """Return the descriptor of the stream behind this one, for programs that are started with it."""
+        return self._stream.fileno()

@@ -1,0 +1,63 @@
+"""The holds on the nodes that a pending pod could use."""
+
+from collections.abc import Sequence
+
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import controller_of, is_usable
+from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.pods import Pod
+from dra_simulator.output import Table
+
+MOST_SHOWN = 20
+
+
+class HoldRow(Value, frozen=True, kw_only=True):
+    """One hold. `until` is RFC 3339 text, None if only an event ends it."""
+
+    node: str
+    kind: str
+    what: str
+    reason: str
+    until: str | None
+    is_for_this_pod: bool
+
+
+def hold_rows(cluster: Cluster, pod: Pod) -> tuple[HoldRow, ...]:
+    """Return the holds by node; none unless the pod is pending."""
+    if not cluster.holds or not cluster.is_pending(pod):
+        return ()
+    own = {cluster.jobs.job_of(pod).key, controller_of(pod)}
+    return tuple(
+        HoldRow(
+            node=node,
+            kind=hold.kind,
+            what=what,
+            reason=hold.reason or f"because pod {hold.former_pod} may still be running",
+            until=None if hold.until is None else time_of(hold.until),
+            is_for_this_pod=hold.beneficiary in own,
+        )
+        for node in sorted(cluster.holds.nodes)
+        if is_usable(cluster, node, pod)
+        for hold in cluster.holds.on(node)
+        if (what := _what(hold))
+    )
+
+
+def holds_table(rows: Sequence[HoldRow]) -> Table:
+    """Return one line a hold, up to a screenful."""
+    shown = [
+        (one.node, one.what, one.reason + (" (this pod may use it)" if one.is_for_this_pod else ""), one.until or "")
+        for one in rows[:MOST_SHOWN]
+    ]
+    rest = [(f"{len(rows) - MOST_SHOWN} more", "", "", "")] if len(rows) > MOST_SHOWN else []
+    return Table(headers=("NODE", "HELD", "WHY", "UNTIL"), rows=(*shown, *rest))
+
+
+def _what(hold: Hold) -> str:
+    if hold.is_whole_node:
+        return "the whole node"
+    devices = sorted({one.device for each in hold.allocations.values() for one in held_by("", each).everything})
+    return ", ".join((*(("room for a pod",) if hold.pod else ()), *devices))

@@ -1,0 +1,1 @@
+"""`dra instancetype from-node`: an InstanceType from nodes that run."""

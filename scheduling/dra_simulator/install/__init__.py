@@ -1,0 +1,1 @@
+"""`dra install` and `dra uninstall`: what kubectl is to apply or to delete."""

@@ -1,0 +1,28 @@
+"""Where the shipped manifests are: inside the package of a wheel, at the top of a checkout."""
+
+from pathlib import Path
+
+_PACKAGE = Path(__file__).resolve().parents[1]
+ROOT = _PACKAGE / "shipped" if (_PACKAGE / "shipped").is_dir() else _PACKAGE.parents[1]
+OPERATOR = ROOT / "manifests/rendered/operator.yaml"
+"""The chart, rendered with its default values and without the CRDs."""
+EXAMPLE = ROOT / "manifests/example/cluster.yaml"
+OTHER_OWNERS = {"kai": ("scheduling.run.ai", "kai.scheduler"), "karpenter": ("karpenter.sh",)}
+"""The programs that may have installed some of the CRDs, and the API groups of these."""
+
+
+def owner_of(group: str) -> str:
+    """Return the other program that defines the kinds of an API group, empty for our own group."""
+    return next((name for name, groups in OTHER_OWNERS.items() if group in groups), "")
+
+
+def crd_files(without: frozenset[str] = frozenset()) -> list[Path]:
+    """Return the files of the CRDs, except those of the named other owners."""
+    return [path for path in sorted(ROOT.glob("crds/*.yaml")) if owner_of(path.stem.partition("_")[0]) not in without]
+
+
+def samples() -> dict[str, list[Path]]:
+    """Return the files of each sample by its name: a file without its suffix, or a folder."""
+    places = [EXAMPLE.parent, *ROOT.glob("manifests/samples/*"), *ROOT.glob("manifests/overlays/queues/*.yaml")]
+    found = {place.stem: sorted(place.glob("*.yaml")) if place.is_dir() else [place] for place in places}
+    return {name: found[name] for name in sorted(found.keys() - {"kustomization"})}

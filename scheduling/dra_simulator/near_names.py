@@ -1,0 +1,27 @@
+"""The names that somebody may have meant by one that is not there."""
+
+from collections.abc import Collection, Iterable
+from difflib import get_close_matches
+
+from dra_scheduling.model.ids import ObjectKey
+
+MOST = 3
+SIMILARITY = 0.7
+
+
+def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]:
+    """Return the keys with that name; else the near ones of that namespace; else those of any."""
+    if same := sorted(key for key in keys if key.name == wanted.name):
+        return same
+    for among in ([key for key in keys if key.namespace == wanted.namespace], keys):
+        if names := _near_names(wanted.name, (key.name for key in among)):
+            return sorted((key for key in among if key.name in names), key=lambda key: (names.index(key.name), key))
+    return []
+
+
+def _near_names(name: str, names: Iterable[str]) -> list[str]:
+    """Return a few names that begin with this one, else the most similar ones."""
+    known = set(names)
+    # Controllers name pods after their workload.
+    longer = sorted(one for one in known if one.startswith(name))
+    return longer[:MOST] or get_close_matches(name, known, MOST, SIMILARITY)

@@ -1,0 +1,170 @@
+"""The objects that a command looks at: those of files, those of a cluster, or a cluster's as they change."""
+
+import argparse
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum, auto
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, TypeVar
+
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.wire import KubernetesObject, key_of
+from dra_simulator.complete import complete
+from dra_simulator.ignored_input import mention_ignored
+from dra_simulator.launch.nodeclaim_progress import time_now
+from dra_simulator.load import SUFFIXES, load
+from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.replicas import Workload
+
+if TYPE_CHECKING:
+    from dra_simulator.access import LiveCluster
+
+K = TypeVar("K", bound=KubernetesObject)
+Kinds = Sequence[type[KubernetesObject]]
+MOST_LINES = 3
+
+
+class ReadScope(Enum):
+    """How much of a cluster a command reads, and what it makes of a user who may not read all of it."""
+
+    ALL = auto()
+    """Its kinds in all namespaces, or there is no answer."""
+    NAMESPACE = auto()
+    """Its kinds in the given namespace; without one in all, or else in that of the context."""
+    PERMITTED = auto()
+    """Every kind as far as the user may; its own kinds in one namespace at least."""
+
+
+class Snapshot:
+    """Objects at one time (`now`, RFC 3339), with what cannot be used of their files.
+
+    `source` is what messages call their origin, `namespace` is where a name without one is looked for. `workloads`
+    are those of files, of whatever kind. `unseen` are the kinds that the user may not list; where `is_partial`, too
+    much is missing to repeat the scheduler's decisions.
+    """
+
+    def __init__(self, arguments: argparse.Namespace, source: str, namespace: str = "default") -> None:
+        self.arguments = arguments
+        self.source = source
+        self.namespace = namespace
+        self.now: str = arguments.now or time_now()
+        self.problems: tuple[InputProblem, ...] = ()
+        self.workloads: Sequence[Workload] = ()
+        self.unseen: frozenset[type[KubernetesObject]] = frozenset()
+        self.is_partial = False
+        self._objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}
+
+    @property
+    def objects(self) -> list[KubernetesObject]:
+        """All objects."""
+        return list(self._objects.values())
+
+    @cached_property
+    def cluster(self) -> Cluster:
+        """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
+        settings = vars(self.arguments)
+        names, gpu = settings.get("scheduler_names", DEFAULT_SCHEDULER_NAMES), settings.get("gpu", DEFAULT_GPU)
+        cluster = Cluster(names, self.arguments.features, gpu=gpu)
+        for value in self._objects.values():
+            cluster.apply(value)
+        return cluster
+
+    def of(self, kind: type[K]) -> list[K]:
+        """Return the objects of one kind, by namespace and name."""
+        return sorted((value for value in self._objects.values() if isinstance(value, kind)), key=key_of)
+
+    def add(self, objects: Iterable[KubernetesObject]) -> None:
+        """Take in these objects."""
+        for value in objects:
+            self.change(type(value), key_of(value), value)
+
+    def change(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
+        """Take in the new state of an object, None if it is gone."""
+        cluster: Cluster | None = vars(self).get("cluster")
+        if value is not None:
+            self._objects[kind, key] = value
+            if cluster is not None:
+                cluster.apply(value)
+        elif self._objects.pop((kind, key), None) is not None and cluster is not None:
+            cluster.remove(kind, key)
+
+
+def snapshots(
+    arguments: argparse.Namespace, kinds: Kinds = (), optional: Kinds = (), scope: ReadScope = ReadScope.ALL
+) -> Iterator[Snapshot]:
+    """Yield the objects of the files or else of the cluster, and of a cluster again after each change.
+
+    Of a cluster only `kinds` are read (by default all), and the `optional` ones if the user may.
+    Raises `UnusableInputError`.
+    """
+    if arguments.paths:
+        yield _of_files(arguments)
+        return
+    if Path(name := arguments.name or "").suffix in SUFFIXES and Path(name).is_file():
+        raise UnusableInputError(InputProblem(name, "file", "-", f"expected a name; to read the file: -f {name}"))
+    from dra_simulator.access import LiveCluster  # noqa: PLC0415  commands on files need not load an HTTP client
+
+    live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
+    snapshot = Snapshot(arguments, "cluster", live.namespace)
+    read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
+    namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
+    for changes in live.follow(*read, namespace=namespace, partial=bool(optional) or scope is not ReadScope.ALL):
+        snapshot.unseen |= {kind.model for kind in live.unseen}
+        snapshot.is_partial |= live.is_partial
+        if scope is not ReadScope.PERMITTED or live.is_partial:
+            _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
+        _mention_gaps(live)
+        snapshot.now = arguments.now or time_now()
+        for change in changes:
+            snapshot.change(*change)
+        yield snapshot
+
+
+def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
+    """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
+    snapshot = next(snapshots(arguments))
+    return snapshot.objects, snapshot.now, snapshot.problems
+
+
+def everything(live: "LiveCluster", *only: type[KubernetesObject]) -> list[KubernetesObject]:
+    """Return all that a cycle sees, or only these kinds, and tell on standard error what of it cannot be read.
+
+    Raises `UnusableInputError`.
+    """
+    objects = list(live.objects(*only))
+    _mention_gaps(live)
+    return objects
+
+
+def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
+    """Raise `UnusableInputError` in the words of the server if it refused a needed kind."""
+    for kind, refusal in (live.unseen | live.narrowed if everywhere else live.unseen).items():
+        if kind.model in needed and refusal not in live.skipped:
+            raise UnusableInputError(refusal)
+
+
+def _mention_gaps(live: "LiveCluster") -> None:
+    """Tell once what could not be read."""
+    unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
+    for kinds in [", ".join(unseen)] if len(unseen) > MOST_LINES else unseen:
+        sys.stderr.write(f"passed over: {kinds}, which you may not list\n")
+    if live.narrowed:
+        kinds = ", ".join(kind.plural + kind.qualifier for kind in live.narrowed)
+        sys.stderr.write(f"passed over: {kinds} outside of namespace {live.namespace}, which you may not list\n")
+    sys.stderr.writelines(f"passed over: {problem}\n" for problem in live.skipped)
+    for noted in (live.skipped, live.unseen, live.narrowed):
+        noted.clear()
+
+
+def _of_files(arguments: argparse.Namespace) -> Snapshot:
+    world = complete(load(arguments.paths), now=arguments.now)
+    if not world.problems:
+        mention_ignored(world)
+    snapshot = Snapshot(arguments, "input")
+    snapshot.now, snapshot.problems, snapshot.workloads = world.now, world.problems, world.workloads
+    snapshot.add(world.objects)
+    return snapshot

@@ -1,0 +1,87 @@
+"""The commands and manifests in the pages work. Examples that state an outcome have tests beside their feature."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator
+
+import pytest
+import yaml
+
+from dra_cases.command import dra
+from dra_docs import MANUAL, PAGES, ROOT, blocks, text_of
+from dra_simulator.arguments import parser
+
+
+def commands(page: str) -> Iterator[list[str]]:
+    """The arguments of each call of `dra` in the page's shell blocks, also within a pipeline."""
+    for block in blocks(page, "sh"):
+        for line in block.replace("\\\n", " ").splitlines():
+            for call in re.findall(r"(?:^|\| )dra ([^|>#]*)", line):
+                yield shlex.split(call.replace("$REGISTRY", "registry.example.com"))
+
+
+def needs_only_the_checkout(words: list[str]) -> bool:
+    paths = [word for word in words[1:] if word == "-" or "/" in word or word.endswith((".yaml", ".json", ".jsonl"))]
+    has_files = bool(paths) and all((ROOT / path).exists() for path in paths)
+    return has_files or "--example" in words or words[0] == "install"
+
+
+COMMANDS = sorted({tuple(words) for page in PAGES for words in commands(page)})
+SESSIONS = [
+    (shlex.split(command), shown)
+    for page in PAGES
+    for block in blocks(page, "console")
+    for command, shown in re.findall(r"^\$ dra ([^|\n]*)\n(.*?)(?=^\$ |\Z)", block, re.DOTALL | re.MULTILINE)
+    if needs_only_the_checkout(shlex.split(command))
+]
+
+
+@pytest.fixture(autouse=True)
+def _in_the_checkout(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(ROOT)
+
+
+def test_every_command_has_valid_arguments() -> None:
+    assert [words for words in COMMANDS if parser("dra").parse_known_args(words)[1]] == []
+
+
+@pytest.mark.parametrize("words", [one for one in COMMANDS if needs_only_the_checkout(list(one))], ids=" ".join)
+def test_a_command_that_needs_no_cluster_succeeds(words: tuple[str, ...]) -> None:
+    ended = dra(*words)
+
+    assert ended.code == 0, ended.err
+    assert ended.out
+
+
+@pytest.mark.parametrize(("words", "shown"), SESSIONS, ids=[" ".join(words) for words, _ in SESSIONS])
+def test_a_command_prints_the_lines_that_its_page_shows(words: list[str], shown: str) -> None:
+    printed = dra(*words, *(() if "-o" in words else ("-o", "table"))).out.splitlines()
+
+    assert [line for line in shown.splitlines() if line not in (*printed, "", "...", "…")] == []
+
+
+@pytest.mark.parametrize("page", [page for page in MANUAL if blocks(page, "yaml")])
+def test_the_manifests_of_a_page_are_read_without_an_error(page: str) -> None:
+    for block in blocks(page, "yaml"):
+        if all("apiVersion" in document for document in yaml.safe_load_all(block)):
+            ended = dra("simulate", "-", text=block)
+            assert ended.code == 0, ended.err
+
+
+def test_the_pods_of_the_page_about_devices_get_theirs() -> None:
+    (example,) = blocks("docs/use/devices.md", "yaml")
+
+    result = json.loads(
+        dra("simulate", "manifests/samples/simulation", "manifests/samples/device-class.yaml", "-", text=example).out
+    )
+
+    assert sorted(one["spec"]["podName"] for one in result["bindRequests"]) == ["by-claim", "by-name"]
+
+
+def test_the_pod_of_the_tutorial_waits_with_the_message_on_the_page() -> None:
+    samples = (f"manifests/samples/{name}" for name in ("simulation", "device-class.yaml", "never-fits.yaml"))
+
+    (pending,) = json.loads(dra("simulate", *samples).out)["pending"]
+
+    assert f"```text\n{pending['message']}\n```" in text_of("docs/start/tutorial.md")

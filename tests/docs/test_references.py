@@ -1,0 +1,137 @@
+"""What the pages name exists, and what users meet is named in them."""
+
+import re
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+
+import pytest
+
+from dra_docs import MANUAL, PAGES, ROOT, code_spans, prose, text_of
+from dra_operator.settings import SETTINGS
+from dra_simulator.explain.remedies import POD_REMEDIES, REMEDIES
+
+LIBRARY = ROOT / "scheduling/dra_scheduling"
+PRODUCT = ("scheduling", "binder", "operator")
+FOLDERS = (*PRODUCT, "tests", "docs", "crds", "manifests", ".ci")
+LINK = re.compile(r"\]\(([^)#\s]*)(#[^)\s]+)?\)")
+REASON = re.compile(r'(?:reason=|_refusal\(|_waiting\()"([A-Z][A-Za-z]+)"')
+CONSTANT = re.compile(r'^[A-Z_]+ = "([A-Z][A-Za-z]+)"$', re.MULTILINE)
+# Reasons of compile errors, and those in the conditions of other objects than pods.
+NOT_OF_PODS = {"cel", "instancetypes", "nodeclaims", "disruption"}
+# Names of Kubernetes and of peers that our code has no cause to mention.
+FOREIGN = {
+    "LowerOrNewerEqualPriority",
+    "StrictFIFO",
+    "TestAsyncPreemption",
+    "TestInterPodAffinityPreemption",
+    "TestPreferNominatedNode",
+    "OutOfcpu",
+    "ResourceExhausted",
+    "WorkloadWithJob",
+}
+# Names that are gone, which the notes on upgrading must still give.
+FORMER = {"PatientRequests", "RecentlyFree", "SchedulerCore", "shortcut", "dra_devices_held", "dra_devices_taken"}
+SUBRESOURCES = ("/status", "/finalizers")
+
+
+@cache
+def files() -> tuple[Path, ...]:
+    found = (path for folder in FOLDERS for path in (ROOT / folder).rglob("*"))
+    return tuple(path for path in found if path.is_file() and "__pycache__" not in path.parts)
+
+
+@cache
+def path_endings() -> frozenset[str]:
+    """Every way to write a file or folder by the end of its path, a module also without `.py`."""
+    paths = {one for path in files() for one in (path, path.with_suffix(""), *path.parents) if ROOT in one.parents}
+    parts = (path.relative_to(ROOT).parts for path in paths)
+    return frozenset("/".join(one[start:]) for one in parts for start in range(len(one)))
+
+
+@cache
+def words() -> frozenset[str]:
+    sources = (path for path in files() if path.suffix != ".md" and path.parent.name != "docs")
+    texts = (path.read_text(errors="replace") for path in (*sources, ROOT / "Makefile", ROOT / "Dockerfile"))
+    return frozenset(word for text in texts for word in set(re.findall(r"\w+", text)))
+
+
+def anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.+)$", prose(str(page)), re.MULTILINE)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def reasons() -> Iterator[str]:
+    sources = {path.name: path.read_text() for path in LIBRARY.rglob("*.py") if path.parent.name not in NOT_OF_PODS}
+    for text in sources.values():
+        yield from REASON.findall(text)
+    for name in ("allocation_refusals.py", "claim_validation.py"):
+        yield from CONSTANT.findall(sources[name])
+    yield from (*REMEDIES, *POD_REMEDIES)
+
+
+@pytest.mark.parametrize("name", [*PAGES, "CHANGELOG.md"])
+def test_every_link_leads_somewhere(name: str) -> None:
+    page = ROOT / name
+    links = [(page.parent / to if to else page, anchor) for to, anchor in LINK.findall(prose(name)) if "://" not in to]
+
+    assert [f"{to}{at}" for to, at in links if not to.exists() or (at and at[1:] not in anchors(to))] == []
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_every_path_exists(page: str) -> None:
+    whole = re.findall(rf"(?<![\w/.-])(?:{'|'.join(map(re.escape, FOLDERS))})/[\w./-]*\w", text_of(page))
+    folders = {path.parent.name for path in files() if path.suffix == ".py"}
+    endings = [
+        span
+        for span in code_spans(page)
+        if re.fullmatch(r"[a-z_/]+\.py", span) or (re.fullmatch(r"\w+(/\w+)+", span) and span.split("/")[0] in folders)
+    ]
+
+    assert {name for name in (*whole, *endings) if not name.endswith(SUBRESOURCES)} - path_endings() == set()
+
+
+@pytest.mark.parametrize("page", PAGES)
+def test_every_setting_metric_and_class_name_occurs_in_the_code(page: str) -> None:
+    variables = set(re.findall(r"\bDRA_[A-Z_]*[A-Z]\b", text_of(page))) - {one.variable for one in SETTINGS}
+    spans = " ".join(code_spans(page))
+    names = re.findall(r"\b(?:[A-Z]+[a-z]+[A-Z][A-Za-z]+|dra_(?!scheduler_)[a-z_]*[a-z])\b", spans)
+    members = re.findall(r"\b[A-Z][A-Za-z]+\.([a-z_]+)\b", spans)
+    metrics = set(re.findall(r"\bdra_scheduler_[a-z_]*[a-z]\b", text_of(page)))
+    listed = set(re.findall(r"dra_scheduler_\w+", text_of("docs/reference/metrics.md")))
+
+    assert {*variables, *names, *members} - words() - path_endings() - FOREIGN - FORMER == set()
+    assert {name for name in metrics if re.sub("_(bucket|count|sum)$", "", name) not in listed} - listed == set()
+
+
+def test_every_make_target_exists() -> None:
+    known = set(re.findall(r"^([a-z0-9-]+):", text_of("Makefile"), re.MULTILINE))
+    lines = (
+        line for page in PAGES for line in re.findall(r"(?:^|`)make((?: [a-z0-9-]+)+)", text_of(page), re.MULTILINE)
+    )
+
+    assert {target for line in lines for target in line.split()} - known == set()
+
+
+def test_every_page_that_the_code_names_exists() -> None:
+    sources = (path for path in files() if path.suffix in {".py", ".yaml", ".yml", ".txt"})
+    named = {
+        name for path in sources for name in re.findall(r"\bdocs/\w+/[\w-]+\.md", path.read_text(errors="replace"))
+    }
+
+    assert named - set(MANUAL) == set()
+
+
+def test_every_reason_why_a_pod_waits_has_a_remedy() -> None:
+    assert set(reasons()) - code_spans("docs/operate/troubleshooting.md") == set()
+
+
+def test_every_label_and_annotation_of_our_own_is_listed() -> None:
+    sources = (path for path in files() if path.suffix == ".py" and path.relative_to(ROOT).parts[0] in PRODUCT)
+    keys = {key for path in sources for key in re.findall(r'"(dra-scheduler\.dev/[A-Za-z-]+)"', path.read_text())}
+
+    assert keys - code_spans("docs/reference/labels.md") == set()
+
+
+def test_the_readme_links_to_every_page() -> None:
+    assert set(MANUAL) - {to for to, _ in LINK.findall(prose("README.md"))} == {"docs/index.md"}

@@ -1,0 +1,74 @@
+"""The tutorial's commands, as they are written, on an empty real API server."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from dra_cluster.operators import RunningOperator
+from dra_controlplane.installation import await_crds
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_docs import ROOT, blocks, text_of
+from dra_tools.programs import program
+
+PAGE = "docs/start/tutorial.md"
+REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
+pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
+
+
+def steps(heading: str) -> list[str]:
+    section = text_of(PAGE).partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    return re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[0].splitlines()
+
+
+def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: Path) -> None:
+    with ControlPlane() as plane:
+        folders = (Path(program("kubectl")).parent, Path(sys.executable).parent, os.environ["PATH"])
+        variables = {"PATH": os.pathsep.join(map(str, folders)), "KUBECONFIG": str(plane.kubeconfig)}
+
+        def shell(line: str) -> str:
+            environment = os.environ | variables | {"KUBECACHEDIR": str(tmp_path)}
+            command = ("bash", "-o", "pipefail", "-c", line)
+            ended = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
+            assert ended.returncode == 0, f"{line}\n{ended.stdout}{ended.stderr}"
+            return ended.stdout
+
+        # In place of kind and the example driver.
+        shell("kubectl apply -f manifests/samples/simulation -f manifests/samples/device-class.yaml")
+        shell(steps("Get a cluster")[-1])
+        api = plane.client()
+        wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace="default"), "the default account")
+
+        crds, start = steps("Start the scheduler")
+        shell(crds)
+        await_crds(api)
+        command = [str(Path(sys.executable).with_name(start))]
+        operator = RunningOperator("laptop", kubeconfig=plane.kubeconfig, folder=tmp_path, settings={}, command=command)
+        try:
+            operator.run()
+            apply, *looks = steps("Bind a GPU pod")
+            shell(apply)
+            wait_until(lambda: "Succeeded" in str(api.items(REQUESTS, namespace="default")), "the bind", seconds=90)
+            pod, requests, devices = map(shell, looks)
+            assert " node-" in pod
+            assert "Succeeded" in requests
+            assert sum(one["used"] for one in json.loads(devices)) == 2
+
+            apply, explain = steps("Find out why a pod waits")
+            shell(apply)
+            (message,) = (block.strip() for block in blocks(PAGE, "text"))
+            wait_until(lambda: message in str(api.get("v1/pods", "never-fits", namespace="default")), "the condition")
+            assert message in shell(explain)
+        finally:
+            operator.kill()
+
+        pods, crds = steps("Clean up")
+        # No kubelet is there to end the bound pod.
+        shell(f"{pods} --force")
+        shell(crds)
+        assert json.loads(shell("kubectl get crd -o json"))["items"] == []

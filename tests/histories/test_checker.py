@@ -1,0 +1,187 @@
+"""The checker on histories with planted faults, each beside the nearest history that is right."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import dra_histories
+from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import INVARIANTS, violations
+
+NODE = ev.NodeSet("n", 4)
+OTHER_RACK = ev.NodeSet("m", 4, rack=1)
+A, B = ev.QueueSet("a", 2), ev.QueueSet("b", 2)
+TREE = [ev.QueueSet("top", 2), ev.QueueSet("a", 2, parent="top"), ev.QueueSet("c", 0, parent="top"), B]
+
+
+def pending(name, size=1, gpus=1, minimum=None, **terms):
+    """A gang with the pods name0, name1 and so on."""
+    needs = ev.Needs(name, {"": size if minimum is None else minimum})
+    return [ev.Submitted(name, **terms), needs, *(ev.Created(f"{name}{i}", name, name, gpus) for i in range(size))]
+
+
+def bound(name, *indices):
+    return [ev.Bound(f"{name}{index}", "n") for index in indices]
+
+
+def running(name, size=1, **terms):
+    return [*pending(name, size, **terms), *bound(name, *range(size))]
+
+
+def evicted(*pods, reason="Preempt", by="p0"):
+    return [ev.Evicted(one, reason, "" if reason == ev.STALE else by) for one in pods]
+
+
+def reclaimed(*pods):
+    return [*pending("p", queue="b"), *evicted(*pods, reason="Reclaim")]
+
+
+def preempted(*pods, priority=1, **terms):
+    return [*pending("p", priority=priority, **terms), *evicted(*pods)]
+
+
+def stale(*pods):
+    return evicted(*pods, reason=ev.STALE)
+
+
+def restarted(times):
+    once = [ev.Created("v0", "v", "v", 1), ev.Bound("v0", "n"), *evicted("v0"), ev.Gone("v0")]
+    return [*pending("p", priority=1), ev.Submitted("v"), 1, *once * times]
+
+
+GANG = running("v", 2, queue="a")
+BROKEN = [*GANG, 10, ev.Acted("lose", "m"), ev.Gone("v1")]
+CRASHED = [*GANG, 10, ev.Acted("crash", "v1"), ev.Gone("v1")]
+MOVED = [*running("v", queue="a"), *pending("p", gpus=4, queue="b"), *evicted("v0", reason=ev.MOVED), ev.Gone("v0")]
+LEADER = [
+    ev.Submitted("v"),
+    ev.Needs("v", {"leader": 1, "worker": 2}, {"worker": 1}),
+    ev.Created("v0", "v", "v", 1, "leader"),
+    1,
+    *bound("v", 0),
+]
+WORKERS = [ev.Created(f"v{index}", "v", "v", 1, "worker") for index in (1, 2)]
+HOSTS = [ev.Submitted("v"), *(ev.Created(f"v{index}", "v", "v", 1, "", f"r{index // 2}", 2) for index in range(4))]
+DEVICES = [ev.NodeSet("n", 4, has_dra=True), *pending("v", 2, minimum=1), ev.Bound("v0", "n", ("gpu-0",))]
+YOUNG = [A._replace(preempt_after=100), *running("v", 2, minimum=1, queue="a")]
+SYSTEM = {"is_system": True, "priority": 10**9}
+
+# A number is the time of the events after it.
+CASES = {
+    "a higher priority preempts": ("", [*running("v"), *preempted("v0")]),
+    "an equal priority preempts": ("right", [*running("v"), *preempted("v0", priority=0)]),
+    "a non-preemptible job is preempted": (
+        "right",
+        [A, *running("v", queue="a", priority=100), *preempted("v0", priority=125, queue="a")],
+    ),
+    "a system pod preempts it": ("", [A, *running("v", queue="a", priority=100), *preempted("v0", **SYSTEM)]),
+    "a surplus pod goes within the min-runtime": ("", [*YOUNG, 50, *preempted("v1", queue="a")]),
+    "a whole job goes within it": ("right", [*YOUNG, 50, *preempted("v0", "v1", queue="a")]),
+    "a whole job goes after it": ("", [*YOUNG, 100, *preempted("v0", "v1", queue="a")]),
+    "a budget allows one victim": ("", [*running("v", 3, minimum=1, budget=2), *preempted("v2")]),
+    "it does not allow two": ("right", [*running("v", 3, minimum=1, budget=2), *preempted("v1", "v2")]),
+    "a queue above its quota loses a gang": ("", [A, B, *running("v", 3, queue="a"), *reclaimed("v0", "v1", "v2")]),
+    "a queue within its quota does": ("quota", [A, B, *GANG, *reclaimed("v0", "v1")]),
+    "it is promised more": (
+        "",
+        [A, B, *GANG, *pending("w", queue="a"), ev.Nominated("w0", "n"), *reclaimed("v0", "v1")],
+    ),
+    "a second victim is within the quota": (
+        "quota",
+        [A, B, *GANG, *running("w", queue="a"), *running("x", queue="a"), *reclaimed("w0", "x0", "v0", "v1")],
+    ),
+    "the queue that borrows pays for its parent": ("", [*TREE, *GANG, *running("w", queue="c"), *reclaimed("w0")]),
+    "its sibling does": ("quota", [*TREE, *GANG, *running("w", queue="c"), *reclaimed("v0", "v1")]),
+    "a job over its limit reclaims": (
+        "right",
+        [A, B._replace(limit=0), *running("v", 3, minimum=1, queue="a"), *reclaimed("v2")],
+    ),
+    "a broken gang goes after its grace period": ("", [*BROKEN, 70, *stale("v0")]),
+    "it goes before that": ("right", [*BROKEN, 60, *stale("v0")]),
+    "it goes while its owner backs off": ("right", [*BROKEN, ev.BacksOff("v", 90), 70, *stale("v0")]),
+    "it stays": ("part", [*BROKEN, 1000, ev.Stopped()]),
+    "it stays while its owner backs off": ("", [*BROKEN, ev.BacksOff("v", 610), 670, *stale("v0")]),
+    "a whole gang goes as stale": ("right", [*GANG, 100, *stale("v0", "v1")]),
+    "a gang whose minimum was raised stays": ("", [*GANG, ev.Needs("v", {"": 3}), 1000, ev.Stopped()]),
+    "it goes as stale": ("right", [*GANG, ev.Needs("v", {"": 3}), 100, *stale("v0", "v1")]),
+    "it returns by its old minimum": (
+        "part",
+        [*GANG, ev.Needs("v", {"": 3}), ev.Gone("v0"), ev.Gone("v1"), *pending("v", 3)[2:], *bound("v", 0, 1)],
+    ),
+    "it starts in the second of the edit": ("", [*pending("v", 2), ev.Needs("v", {"": 3}), *bound("v", 0, 1)]),
+    "it starts by the old minimum later": ("part", [*pending("v", 2), ev.Needs("v", {"": 3}), 5, *bound("v", 0, 1)]),
+    "half a gang is bound": ("part", [*pending("v", 2), *bound("v", 0)]),
+    "half a gang is evicted": ("part", [*running("v", 2), *preempted("v1")]),
+    "a replica is bound and evicted whole": ("", [*HOSTS, *bound("v", 0, 1, 2, 3), *preempted("v2", "v3")]),
+    "half a replica is bound": ("part", [*HOSTS, *bound("v", 0, 1, 2)]),
+    "half a replica is evicted": ("part", [*HOSTS, *bound("v", 0, 1, 2, 3), *preempted("v3")]),
+    "workers follow their leader": ("", [*LEADER, 100, *WORKERS, *bound("v", 1, 2), 1000, ev.Stopped()]),
+    "only one does": ("part", [*LEADER, 100, *WORKERS, *bound("v", 1)]),
+    "the leader has started in vain": ("right", [*LEADER, *WORKERS, 100, *stale("v0")]),
+    "the leader's room was lost": ("", [*LEADER, *WORKERS, 5, ev.Acted("lose", "m"), 100, *stale("v0")]),
+    "a job is evicted three times": ("", restarted(3)),
+    "and a fourth time": ("rest", restarted(4)),
+    "the history does not end": ("rest", [ev.Stopped(is_at_rest=False)]),
+    "a moved pod returns": ("", [A, B, *MOVED, ev.Created("v1", "v", "v", 1), *bound("v", 1), ev.Stopped()]),
+    "it stays pending": ("moved", [A, B, *MOVED, *bound("p", 0), ev.Created("v1", "v", "v", 1), ev.Stopped()]),
+    "its workload fails": ("moved", [A, B, *MOVED, ev.Ended("v", has_failed=True)]),
+    "a stranger takes the place of a failed pod": (
+        "place",
+        [A, B, *CRASHED, *running("p", queue="b"), 70, *stale("v0")],
+    ),
+    "it does so after a restart": (
+        "place",
+        [A, B, ev.Down(20), *CRASHED, 20, *running("p", queue="b"), 80, *stale("v0")],
+    ),
+    "all of the gang has ended unseen": (
+        "",
+        [A, B, ev.Down(20), *CRASHED, ev.Deleted("v0"), ev.Gone("v0"), 20, *running("p", queue="b"), ev.Stopped()],
+    ),
+    "a higher priority takes it": ("", [A, B, *CRASHED, *running("p", queue="a", priority=1), 70, *stale("v0")]),
+    "a gang waits beside room": ("start", [*pending("v", 2, 2), ev.Stopped()]),
+    "it fits into no rack": ("", [OTHER_RACK, *pending("v", 3, 2, in_one_rack=True), ev.Stopped()]),
+    "it is split over racks": (
+        "part",
+        [OTHER_RACK, *pending("v", 2, in_one_rack=True), *bound("v", 0), ev.Bound("v1", "m")],
+    ),
+    "it is too large": ("", [*pending("v", 3, 2), ev.Stopped()]),
+    "it is over its limit": ("", [A._replace(limit=3), *pending("v", 2, 2, queue="a"), ev.Stopped()]),
+    "it is bound over its limit": ("limit", [A._replace(limit=3), *running("v", 2, gpus=2, queue="a")]),
+    "two pods have two devices": ("", [*DEVICES, ev.Bound("v1", "n", ("gpu-1",))]),
+    "a terminating pod's device is given out": (
+        "device",
+        [*DEVICES, ev.Deleted("v0"), ev.Bound("v1", "n", ("gpu-0",))],
+    ),
+    "a pod gets no device": ("device", [*DEVICES, ev.Bound("v1", "n")]),
+    "a device plugin is overdrawn": ("device", running("v", 5)),
+}
+
+
+@pytest.mark.parametrize(("broken", "events"), CASES.values(), ids=list(CASES))
+def test_the_checker_finds_the_planted_fault_and_no_other(broken, events):
+    history, time = [(0, NODE)], 0
+    for one in events:
+        if isinstance(one, int):
+            time = one
+        else:
+            history.append((time, one))
+
+    assert [one.invariant for one in violations(history)] == ([broken] if broken else [])
+
+
+def test_each_invariant_has_a_planted_fault():
+    assert {broken for broken, _ in CASES.values()} == {"", *INVARIANTS}
+
+
+def test_the_checker_imports_nothing_but_itself_and_the_standard_library():
+    support = Path(dra_histories.__file__).parents[1]
+    modules = ", ".join(f"dra_histories.checker.{one.stem}" for one in support.glob("dra_histories/checker/[a-z]*.py"))
+    program = f"import sys; sys.path.insert(0, {str(support)!r}); import {modules}; print(*sys.modules)"
+
+    # Without site-packages and PYTHONPATH, an import of the scheduler fails.
+    ended = subprocess.run([sys.executable, "-I", "-S", "-c", program], capture_output=True, text=True, check=True)
+
+    ours = {name for name in ended.stdout.split() if name.partition(".")[0] not in sys.stdlib_module_names}
+    assert {name for name in ours if not name.startswith("dra_histories.checker")} == {"__main__", "dra_histories"}

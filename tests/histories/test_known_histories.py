@@ -1,0 +1,94 @@
+"""Small plans in which the random histories have found faults, with the pods that are rightly evicted."""
+
+import pytest
+
+from dra_histories.checker import events as ev
+from dra_histories.failures import judged
+from dra_histories.plans import Plan, Step, Wish
+
+
+def plan(gpus, wishes, *steps, queues=()):
+    """Nodes with so many GPUs; a workload that no step submits is there from the start."""
+    nodes = tuple(ev.NodeSet(f"n{index}", count, rack=index // 2) for index, count in enumerate(gpus))
+    later = {one.target for one in steps if one.verb == "submit"}
+    first = (Step(index, "submit", one.name) for index, one in enumerate(wishes) if one.name not in later)
+    return Plan(nodes, tuple(queues), tuple(wishes), (*first, *steps))
+
+
+CASES = {
+    "the pod of a scale-up makes no other worker a surplus": (
+        plan(
+            [4, 4],
+            [
+                Wish("filler", "Deployment", "b", gpus=3, size=2),
+                Wish("w", "MPI", "b", size=2),
+                Wish("other", "MPI", "a", size=2),
+                Wish("large", "Pod", "a", gpus=4),
+            ],
+            Step(46, "cancel", "filler"),
+            Step(146, "submit", "large"),
+            Step(546, "scale", "w", 3),
+            queues=[ev.QueueSet("a", 3), ev.QueueSet("b", 0)],
+        ),
+        # With its third GPU, queue b is above its fair share.
+        ["filler-0", "w-launcher-0-0", "w-worker-0", "w-worker-1", "w-worker-2"],
+    ),
+    "the places of a deleted gang do not take its queue over the quota": (
+        plan(
+            [2, 4, 4],
+            [
+                Wish("lws", "LWS", "a", size=3, linger=1),
+                Wish("gang", "Gang", "c", size=2, retries=0, linger=1),
+                Wish("web", "Deployment", "a", size=2),
+                Wish("set", "JobSet", "c", size=2),
+                Wish("large", "Gang", "b", size=4),
+            ],
+            Step(140, "submit", "large"),
+            Step(940, "cancel", "lws"),
+            Step(941, "delete", "gang", 3),
+            queues=[
+                ev.QueueSet("ab", 6),
+                ev.QueueSet("a", 3, parent="ab"),
+                ev.QueueSet("b", 3, parent="ab"),
+                ev.QueueSet("c", 3),
+            ],
+        ),
+        [],
+    ),
+    "a queue within its quota does not pay for a sibling whose jobs are too young": (
+        plan(
+            [4, 4, 2],
+            [
+                Wish("pod", "Pod", "c", gpus=2),
+                Wish("modest", "LWS", "a", size=3),
+                Wish("greedy", "LWS", "b", gpus=2, size=2),
+                Wish("late", "JobSet", "c", size=2),
+            ],
+            Step(400, "submit", "greedy"),
+            Step(440, "submit", "late"),
+            queues=[
+                ev.QueueSet("ab", 5, reclaim_after=120),
+                ev.QueueSet("a", 3, parent="ab"),
+                ev.QueueSet("b", 2, parent="ab"),
+                ev.QueueSet("c", 3),
+            ],
+        ),
+        ["greedy-0", "greedy-0-1"],
+    ),
+    "a running Job becomes a gang that has no room": (
+        plan([4], [Wish("w", "Gang", gpus=4)], Step(400, "scale", "w", 3)),
+        [],
+    ),
+    "a gang shrinks to one pod and grows without room": (
+        plan([4], [Wish("w", "Gang", gpus=2, size=2)], Step(100, "scale", "w", 1), Step(400, "scale", "w", 3)),
+        [],
+    ),
+}
+
+
+@pytest.mark.parametrize(("played", "evicted"), CASES.values(), ids=list(CASES))
+def test_all_invariants_hold_and_only_these_pods_are_evicted(played, evicted):
+    history, found = judged(played)
+
+    assert found == []
+    assert sorted(one.pod for _, one in history if isinstance(one, ev.Evicted)) == evicted

@@ -1,0 +1,68 @@
+"""The player of histories: it repeats itself, its controllers behave, and a failure is told in few lines."""
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from dra_histories.checker import events as ev
+from dra_histories.failures import judged, shrunk, story
+from dra_histories.plans import Plan, Step, Wish
+from dra_histories.play import play
+
+NODES = (ev.NodeSet("n0", 2), ev.NodeSet("n1", 2, has_dra=True))
+
+
+def times_of(kind, wish, *steps):
+    history = play(Plan(NODES, (), (wish,), (Step(0, "submit", wish.name), *steps)))
+    return [round(time) for time, one in history if isinstance(one, kind)]
+
+
+def test_a_seed_gives_the_same_history_in_every_process():
+    program = "from dra_histories import plans, play; print([play.play(plans.random_plan(one)) for one in range(5)])"
+    env = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+
+    first, second = (
+        subprocess.check_output([sys.executable, "-c", program], env=env | {"PYTHONHASHSEED": one}) for one in "12"
+    )
+
+    assert b"Bound" in first
+    assert first == second
+
+
+def test_a_job_backs_off_longer_after_each_failure_and_fails_after_its_retries():
+    wish, crashes = Wish("w", "Job", retries=2), [Step(time, "crash", "w") for time in (100, 200, 300)]
+
+    assert times_of(ev.Created, wish, *crashes) == [0, 110, 220]
+    assert times_of(ev.Ended, wish, *crashes) == [300]
+
+
+@pytest.mark.parametrize(
+    ("wish", "created"),
+    [
+        (Wish("w", "LWS", size=3, is_staged=True, warm_up=5), [0, 5, 5]),
+        (Wish("w", "MPI", size=2, is_staged=True, warm_up=5), [0, 0, 5]),
+        (Wish("w", "JobSet", size=2, is_staged=True, has_initializer=True, warm_up=5), [0, 45, 45, 50]),
+    ],
+    ids=lambda one: getattr(one, "kind", ""),
+)
+def test_later_pods_are_created_when_the_first_ones_are_ready_or_done(wish, created):
+    assert times_of(ev.Created, wish) == created
+
+
+def test_no_pod_is_bound_while_the_scheduler_is_down():
+    steps = Step(10, "restart", number=70), Step(20, "scale", "w", 2)
+
+    assert times_of(ev.Bound, Wish("w", "Deployment"), *steps) == [0, 80]
+
+
+def test_a_planted_fault_is_found_and_told_without_what_has_no_part_in_it():
+    wishes = Wish("w", "MPI", size=3, warm_up=5), Wish("bystander", "Deployment")
+    steps = Step(0, "submit", "w"), Step(5, "submit", "bystander"), Step(50, "restart"), Step(100, "lose", "n1")
+    plan = Plan(NODES, (), wishes, steps, staleness_seconds=20)
+
+    assert [one.invariant for one in judged(plan)[1]] == ["right"]
+    small = shrunk(plan, "right")
+    assert (small.wishes, small.steps) == ((Wish("w", "MPI", size=3),), (steps[0], steps[3]))
+    assert story(small, "right").endswith("is evicted (Stale) within the grace period of its gang")

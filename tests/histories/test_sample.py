@@ -1,0 +1,23 @@
+"""The first of the random histories; `make histories` plays more."""
+
+from collections import Counter
+
+from dra_histories.checker import events as ev
+from dra_histories.failures import judged
+from dra_histories.plans import KINDS, VERBS, random_plan
+
+SEEDS = range(120)
+
+
+def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_eviction():
+    failures, seen = [], Counter()
+    for seed in SEEDS:
+        plan = random_plan(seed)
+        history, found = judged(plan)
+        failures += (f"make histories SEED={seed}: {one.invariant}: {one.text}" for one in found)
+        seen.update(one.kind for one in plan.wishes)
+        seen.update(one.verb for _, one in history if isinstance(one, ev.Acted))
+        seen.update(one.reason for _, one in history if isinstance(one, ev.Evicted))
+
+    assert failures == []
+    assert seen.keys() >= {*KINDS, *VERBS, "Preempt", "Reclaim", ev.MOVED, ev.STALE}

@@ -1,0 +1,229 @@
+"""What Helm renders from the chart, and that all that is generated from it is up to date."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+from dra_controlplane.client import Json
+from dra_controlplane.installation import CRDS, ROOT, documents
+from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render
+from dra_manifests.chart_files import COPIED_CRDS, chart_files
+from dra_manifests.rendered_files import HEAD, rendered_files
+from dra_node.image import IMAGE
+from dra_operator.alerts import ALERTS
+from dra_operator.default_queue import default_queue_of
+from dra_operator.metrics import METRICS, PREFIX
+from dra_operator.settings import Settings
+from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.model.kinds import REGISTRY
+from dra_tools.programs import program
+
+REMEDY = "PYTHONPATH=tests/support python -m dra_manifests"
+EVERYTHING = yaml.safe_load(Path(__file__).with_name("every-option.yaml").read_text())
+SHIPPED = sorted(
+    path for folder in (CRDS, MANIFESTS) for path in folder.rglob("*.y*ml") if path.parent != CHART / "templates"
+)
+
+
+class StrictLoader(yaml.CSafeLoader):
+    def construct_mapping(self, node, *rest, **named):
+        keys = [key.value for key, _ in node.value]
+        assert len(set(keys)) == len(keys), f"a key is there twice {node.start_mark}"
+        return super().construct_mapping(node, *rest, **named)
+
+
+def objects(values: Json, namespace: str = "dra-scheduler-system") -> dict[str, Json]:
+    found = render(values, namespace)
+    return {
+        f"{one.body['kind']}/{one.body['metadata']['name']}": StrictLoader(one.text).get_single_data() for one in found
+    }
+
+
+def container_of(deployment: Json) -> Json:
+    return deployment["spec"]["template"]["spec"]["containers"][0]
+
+
+def settings_of(deployment: Json) -> Settings:
+    return Settings.from_environment({one["name"]: one.get("value", "") for one in container_of(deployment)["env"]})
+
+
+@pytest.fixture(scope="module")
+def everything() -> dict[str, Json]:
+    return objects(EVERYTHING, "elsewhere")
+
+
+def test_the_files_of_the_chart_follow_the_code() -> None:
+    files = chart_files()
+
+    assert [path.name for path, text in files.items() if path.read_text() != text] == [], REMEDY
+    assert set(COPIED_CRDS.iterdir()) <= files.keys(), REMEDY
+
+
+def test_the_kustomizations_follow_the_chart() -> None:
+    there = {path: text for path in SHIPPED if (text := path.read_text()).startswith(HEAD)}
+
+    assert there == rendered_files(), REMEDY
+
+
+def test_no_shipped_file_has_a_key_twice() -> None:
+    assert all(list(yaml.load_all(path.read_text(), StrictLoader)) for path in SHIPPED)
+
+
+def test_helm_finds_no_fault() -> None:
+    subprocess.run([program("helm"), "lint", "--strict", CHART], check=True)
+
+
+def test_the_crds_are_those_of_the_folder_and_helm_keeps_them(everything: dict[str, Json]) -> None:
+    for path in CRDS.iterdir():
+        for one in documents(path):
+            one["metadata"]["annotations"] = {"helm.sh/resource-policy": "keep"}
+            assert everything[f"{one['kind']}/{one['metadata']['name']}"] == one
+
+
+@pytest.mark.parametrize(
+    ("owner", "groups"),
+    [
+        ("kai", {"dra-scheduler.dev", "karpenter.sh"}),
+        ("karpenter", {"dra-scheduler.dev", "kai.scheduler", "scheduling.run.ai"}),
+    ],
+)
+def test_the_crds_of_another_owner_are_left_out(owner: str, groups: set[str]) -> None:
+    found = objects({"crds": {owner: False}})
+
+    assert {one["spec"]["group"] for name, one in found.items() if name.startswith("Custom")} == groups
+
+
+def test_no_object_needs_a_crd_of_the_same_installation(everything: dict[str, Json]) -> None:
+    """Neither Helm nor kubectl waits for the server to serve it."""
+    defined = {one["spec"]["group"] for name, one in everything.items() if name.startswith("CustomResourceDefinition")}
+
+    assert [name for name, one in everything.items() if one["apiVersion"].partition("/")[0] in defined] == []
+
+
+def test_the_default_queue_of_the_chart_is_that_of_the_overlay() -> None:
+    scheduler = objects(WITHOUT_CRDS | {"defaultQueue": {"enabled": True}})["Deployment/dra-scheduler"]
+
+    assert [default_queue_of(settings_of(scheduler).default_queue)] == documents(
+        MANIFESTS / "overlays/queues/default-queue.yaml"
+    )
+
+
+def test_nothing_names_the_default_namespace_in_another_one(everything: dict[str, Json]) -> None:
+    assert [name for name, one in everything.items() if "dra-scheduler-system" in json.dumps(one)] == []
+
+
+def test_the_operator_reads_the_settings_as_they_were_given(everything: dict[str, Json]) -> None:
+    scheduler, binder = (settings_of(everything[f"Deployment/dra-{role}"]) for role in ("scheduler", "binder"))
+
+    assert (scheduler.eviction, scheduler.cooldown_seconds, scheduler.staleness_seconds) == ("off", 0.5, 86_400)
+    assert (scheduler.disruption, scheduler.backoff_limit) == (False, 0)
+    assert (scheduler.log_level, binder.log_level) == ("debug", "warning")
+    assert (scheduler.record, binder.record) == (Path("/recordings"), None)
+    assert scheduler.scheduler_name == binder.scheduler_name == {"default-scheduler", "dra-scheduler", "kai-scheduler"}
+
+
+def test_a_role_has_its_own_replicas_resources_and_pod(everything: dict[str, Json]) -> None:
+    scheduler, binder = (everything[f"Deployment/dra-{role}"] for role in ("scheduler", "binder"))
+    pods = [one["spec"]["template"]["spec"] for one in (scheduler, binder)]
+
+    assert (scheduler["spec"]["replicas"], binder["spec"]["replicas"]) == (3, 1)
+    assert "PodDisruptionBudget/dra-binder" not in everything
+    assert container_of(scheduler)["resources"]["limits"] == {"memory": "8Gi"}
+    assert [("volumes" in pod, "tolerations" in pod) for pod in pods] == [(True, True), (False, True)]
+    assert container_of(binder)["image"] == "registry.example.com/dra:1234567"
+
+
+def test_a_digest_takes_the_place_of_the_tag() -> None:
+    digest = f"sha256:{'0' * 64}"
+    found = objects(
+        WITHOUT_CRDS | {"image": {"tag": "x", "digest": digest}, "roles": {"nodeclaims": {"enabled": False}}}
+    )
+
+    assert container_of(found["Deployment/dra-binder"])["image"] == f"dra-scheduler@{digest}"
+    assert [name for name in found if name.endswith("/dra-nodeclaims")] == []
+
+
+def test_the_values_for_real_nodes_name_their_image_and_fit_on_one_node() -> None:
+    found = objects(WITHOUT_CRDS | yaml.safe_load((ROOT / "tests/e2e/values.yaml").read_text()))
+    containers = [container_of(one) for one in found.values() if one["kind"] == "Deployment"]
+
+    assert [(one["image"], one["resources"]["requests"]["cpu"]) for one in containers] == [(IMAGE, "200m")] * 4
+
+
+def test_further_owner_kinds_are_watched(everything: dict[str, Json]) -> None:
+    rule = {"apiGroups": ["argoproj.io"], "resources": ["rollouts"], "verbs": ["get", "list", "watch"]}
+
+    assert rule in everything["ClusterRole/dra-podgroups"]["rules"]
+
+
+def test_the_policy_for_tenants_covers_all_that_names_a_queue(everything: dict[str, Json]) -> None:
+    rules = everything["ValidatingAdmissionPolicy/dra-scheduler-tenants"]["spec"]["matchConstraints"]["resourceRules"]
+    covered = {(rule["apiGroups"][0], resource) for rule in rules for resource in rule["resources"]}
+    groups = {"apps", "batch", "scheduling.k8s.io"}
+    read = {(kind.group, kind.plural) for kind in REGISTRY if kind.group in groups and kind.name != "PriorityClass"}
+
+    assert read | {(kind.group, kind.plural) for kind in WATCHED_OWNERS} | {("argoproj.io", "rollouts")} <= covered
+
+
+def test_service_and_pod_monitor_find_every_replica(everything: dict[str, Json]) -> None:
+    service, monitor = (
+        everything["Service/dra-scheduler-metrics"]["spec"],
+        everything["PodMonitor/dra-scheduler"]["spec"],
+    )
+    deployments = [one for one in everything.values() if one["kind"] == "Deployment"]
+
+    assert len(deployments) == 7
+    for one in deployments:
+        labels = one["spec"]["template"]["metadata"]["labels"].items()
+        assert service["selector"].items() <= labels
+        assert monitor["selector"]["matchLabels"].items() <= labels
+        (port,) = container_of(one)["ports"]
+        assert port["name"] == service["ports"][0]["targetPort"] == monitor["podMetricsEndpoints"][0]["port"]
+
+
+def test_alerts_and_dashboard_ask_for_metrics_and_labels_that_there_are(everything: dict[str, Json]) -> None:
+    (group,) = everything["PrometheusRule/dra-scheduler"]["spec"]["groups"]
+    panels = json.loads(everything["ConfigMap/dra-scheduler-dashboard"]["data"]["dra-scheduler.json"])["panels"]
+    queries = [(rule["expr"], rule["annotations"]["summary"]) for rule in group["rules"]]
+    queries += [(target["expr"], target["legendFormat"]) for panel in panels for target in panel["targets"]]
+    series = {one.name: set(one.labels) for one in METRICS if one.kind != "histogram"}
+    series |= {f"{one.name}_bucket": {"le", *one.labels} for one in METRICS if one.kind == "histogram"}
+
+    assert len(queries) > len(group["rules"]) == len(ALERTS)
+    for query, text in queries:
+        names = re.findall(rf"{PREFIX}\w+", query)
+        used = re.findall(r"by \((\w+)\)", query) + re.findall(r'(\w+)(?:=|!=|=~|!~)"', query)
+        used += re.findall(r"{{ ?(?:\$labels\.)?(\w+)", text)
+        assert names, query
+        assert all(set(used) <= series[name] for name in names), query
+
+
+@pytest.mark.parametrize(
+    ("values", "message"),
+    [
+        ("settings: {DRA_EVICTIONS: report}", "DRA_EVICTIONS"),
+        ("settings: {DRA_EVICTION: off}", "DRA_EVICTION"),
+        ("settings: {DRA_LEASE_SECONDS: 1}", "DRA_LEASE_SECONDS"),
+        ("settings: {DRA_ROLES: binder}", "DRA_ROLES"),
+        ("settings: {DRA_OWNER_KINDS: Rollout}", "expected Kind=group/version/plural"),
+        ("image: {repository: /dra-scheduler}", "repository"),
+        ("image: {repository: 'localhost:5000/dra-scheduler:0.2.0'}", "repository"),
+        ("roles: {binders: {replicas: 1}}", "binders"),
+        ("roles: {podgroups: {enabled: false}}", "DRA_GROUPING=false"),
+        ("soleScheduler: {enabled: true}", "soleScheduler.nodeName"),
+        ("{roles: {cluster-api: {enabled: true}}, clusterApi: {cluster: a, namespace: b}}", "clusterApi.kinds"),
+    ],
+)
+def test_wrong_values_are_refused_by_name(values: str, message: str) -> None:
+    with pytest.raises(RefusedValuesError, match=message):
+        render(WITHOUT_CRDS | yaml.safe_load(values))
+
+
+def test_the_page_names_every_value() -> None:
+    page = (ROOT / "docs/operate/install.md").read_text()
+
+    assert [key for key in yaml.safe_load((CHART / "values.yaml").read_text()) if f"`{key}" not in page] == []

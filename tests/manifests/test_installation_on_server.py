@@ -1,0 +1,251 @@
+"""The commands of docs/operate/install.md, with real Helm and kubectl. Each test has a control plane of its own."""
+
+import http.client
+import shutil
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from dra_builders import manifests
+from dra_controlplane.client import ApiClient, Json, path_of
+from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, ROOT, await_crds
+from dra_controlplane.server import ControlPlane, service_account_token
+from dra_controlplane.waiting import wait_until
+from dra_manifests.administrator import REGISTRY, Administrator, documented
+from dra_manifests.chart import CHART
+from dra_scheduling import __version__
+
+pytestmark = pytest.mark.controlplane
+
+RELEASE = "7b5b4c7d"
+DRIVER = "gpu.example.com"
+QUEUES = "scheduling.run.ai/v2/queues"
+NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"
+BIND_REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
+# No kubelet makes a pod ready here.
+BY_HELM = documented("--create-namespace").replace(" --wait", "").strip()
+BY_KUBECTL = documented("dra install --image").strip()
+UNINSTALL = documented("dra uninstall")
+OURS = "-l app.kubernetes.io/part-of=dra-scheduler"
+KINDS = "crds,deployments,clusterroles,clusterrolebindings,flowschemas,roles,namespaces"
+
+
+@pytest.fixture
+def admin() -> Iterator[Administrator]:
+    with ControlPlane() as plane:
+        yield Administrator(plane)
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The code and manifests of the last release."""
+    command = ["git", "archive", RELEASE, "crds", "manifests", "scheduling", "binder", "operator"]
+    packed = subprocess.run(command, cwd=ROOT, capture_output=True, check=False) if shutil.which("git") else None
+    if packed is None or packed.returncode != 0:
+        pytest.skip(f"the commit {RELEASE} is not in the history of this checkout")
+    folder = tmp_path_factory.mktemp("release")
+    subprocess.run(["tar", "-x", "-C", folder], input=packed.stdout, check=True)
+    return folder
+
+
+def add_gpus(api: ApiClient, count: int) -> None:
+    api.create(manifests.node("gpus"))
+    pool, devices = manifests.pool("gpus"), manifests.numbered(count)
+    api.create(manifests.resource_slice("gpus", driver=DRIVER, pool=pool, devices=devices, nodeName="gpus"))
+    api.create(manifests.device_class(DRIVER))
+    api.create(manifests.template("gpu", manifests.request("gpu", DRIVER)))
+
+
+def add_pods(api: ApiClient, *names: str) -> None:
+    for name in names:
+        api.create(manifests.pod(name, manifests.from_template("gpu", "gpu")))
+
+
+def wait_bound(api: ApiClient, *names: str) -> None:
+    def bound() -> set[str]:
+        pods = api.items("v1/pods", namespace="default")
+        return {pod["metadata"]["name"] for pod in pods if pod["spec"].get("nodeName")}
+
+    wait_until(lambda: bound() == set(names), f"{names} to be bound")
+
+
+def launch_node(api: ApiClient) -> str:
+    """Creates a NodeClaim, and returns the name of its node once that is registered."""
+    spec = {
+        "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
+        "requirements": [{"key": "node.kubernetes.io/instance-type", "operator": "In", "values": ["m5.large"]}],
+    }
+    api.create({"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", "metadata": {"name": "machine"}, "spec": spec})
+    owned = wait_until(
+        lambda: [one for one in api.items("v1/nodes") if one["metadata"].get("ownerReferences")], "a node"
+    )
+    return owned[0]["metadata"]["name"]
+
+
+def learn_kinds(admin: Administrator) -> None:
+    """Admission and the garbage collector would take up to 30 s to learn of new CRDs."""
+    await_crds(admin.api)
+    admin.plane.restart_apiserver()
+    await_crds(admin.api)
+    admin.plane.restart_controller_manager()
+    admin.run("kubectl apply -f manifests/samples/instancetypes/plain.yaml")
+
+
+def refusal_to_uninstall(admin: Administrator) -> str:
+    ended = admin.attempt(UNINSTALL)
+    assert ended.returncode == 2
+    assert not any("deletionTimestamp" in one["metadata"] for one in admin.api.items(DEFINITIONS))
+    return ended.stderr
+
+
+def uninstall_twice(admin: Administrator) -> None:
+    admin.run(UNINSTALL * 2)
+    assert admin.run(f"kubectl get {KINDS} -A {OURS} -o name") == ""
+
+
+def flow_schema_of(admin: Administrator, namespace: str, path: str) -> str:
+    """The uid of the FlowSchema that the server gives a request of the binder."""
+    token = service_account_token(admin.api, namespace, "dra-binder")
+    tls = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_service_account(namespace, "dra-binder")).tls
+    connection = http.client.HTTPSConnection(admin.plane.url.removeprefix("https://"), context=tls)
+    try:
+        connection.request("GET", path, headers={"Authorization": f"Bearer {token}"})
+        return connection.getresponse().headers["X-Kubernetes-PF-FlowSchema-UID"]
+    finally:
+        connection.close()
+
+
+def queue_fields(api: ApiClient) -> Json:
+    (version,) = api.get(DEFINITIONS, "queues.scheduling.run.ai")["spec"]["versions"]
+    return version["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]
+
+
+def test_helm_installs_and_upgrades_every_option_in_any_namespace(admin: Administrator, tmp_path: Path) -> None:
+    api, older = admin.api, shutil.copytree(CHART, tmp_path / "chart")
+    queues = older / "files/crds/scheduling.run.ai_queues.yaml"
+    queues.write_text(queues.read_text().replace("  displayName:", "  formerField:"))
+    helm = "helm upgrade -i dra -n elsewhere --create-namespace -f tests/manifests/every-option.yaml"
+    helm += " --set monitoring.podMonitor.enabled=false,monitoring.alerts.enabled=false"
+
+    admin.run(f"{helm} {older}")
+
+    await_crds(api)
+    with admin.replicas("scheduler", namespace="elsewhere"):
+        queue = wait_until(lambda: api.find(QUEUES, "default-queue"), "the default queue")
+    assert "displayName" not in queue_fields(api)
+    wait_until(lambda: len(api.items("v1/pods", namespace="elsewhere")) == 12, "the pods of all Deployments")
+
+    admin.run(f"{helm} {CHART} --set defaultQueue.resources.gpu.limit=1")
+
+    assert "displayName" in queue_fields(api)
+    with admin.replicas("scheduler", "binder", "podgroups", namespace="elsewhere"):
+        # Ready means that they have all rights that their settings need.
+        wait_until(lambda: api.get(QUEUES, "default-queue")["spec"] != queue["spec"], "the new limit")
+    upgraded = api.get(QUEUES, "default-queue")
+    assert upgraded["metadata"]["uid"] == queue["metadata"]["uid"]
+    assert upgraded["spec"]["resources"]["gpu"] == {"quota": 2, "limit": 1, "overQuotaWeight": 1}
+    uid = api.get("flowcontrol.apiserver.k8s.io/v1/flowschemas", "dra-scheduler-leases")["metadata"]["uid"]
+    lease = path_of("coordination.k8s.io/v1/leases", "dra-binder", namespace="elsewhere")
+    wait_until(lambda: flow_schema_of(admin, "elsewhere", lease) == uid, "the FlowSchema to apply")
+    assert flow_schema_of(admin, "elsewhere", path_of("v1/nodes")) != uid
+
+    edited = api.patch(path_of(QUEUES, "default-queue"), {"spec": {"resources": {"gpu": {"limit": 5}}}})
+    with admin.replicas("scheduler", namespace="elsewhere") as (scheduler,):
+        wait_until(lambda: "somebody has edited the Queue" in scheduler.log.read_text(), "the scheduler to give way")
+
+    admin.run(f"{helm} {CHART} --set crds.kai=false,defaultQueue.enabled=false")
+
+    assert "deletionTimestamp" not in api.get(DEFINITIONS, "queues.scheduling.run.ai")["metadata"]
+    assert api.get(QUEUES, "default-queue")["spec"] == edited["spec"]
+
+
+@pytest.mark.parametrize("upgrade", [documented("--take-ownership"), BY_KUBECTL], ids=["helm", "kubectl"])
+def test_an_upgrade_from_the_last_release_binds_the_pods_in_flight(
+    release: Path, admin: Administrator, upgrade: str
+) -> None:
+    api = admin.api
+    admin.run(f"kubectl apply --server-side -f {release}/crds/ && kubectl apply -k {release}/manifests/base")
+    await_crds(api)
+    add_gpus(api, 3)
+    add_pods(api, "decided-1", "decided-2")
+    with admin.replicas("scheduler", code=release):
+        wait_until(lambda: len(api.items(BIND_REQUESTS)) == 2, "two decisions")
+    decided = {one["metadata"]["uid"] for one in api.items(BIND_REQUESTS)}
+    add_pods(api, "pending")
+
+    admin.run(upgrade)
+    await_crds(api)
+
+    pods = (one["spec"]["template"]["spec"] for one in api.items("apps/v1/deployments"))
+    assert [pod["containers"][0]["image"] for pod in pods] == [f"{REGISTRY}/dra-scheduler:{__version__}"] * 4
+    assert len(api.items(DEFINITIONS)) == len(list(CRDS.glob("*.yaml")))
+    with admin.replicas("scheduler", "binder"):
+        wait_bound(api, "decided-1", "decided-2", "pending")
+    assert decided < {one["metadata"]["uid"] for one in api.items(BIND_REQUESTS)}
+    claims = api.items("resource.k8s.io/v1/resourceclaims")
+    assert len({one["status"]["allocation"]["devices"]["results"][0]["device"] for one in claims}) == 3
+
+
+def test_helm_uninstalls_and_the_nodes_can_be_kept(admin: Administrator) -> None:
+    api = admin.api
+    admin.run(f"{BY_HELM} --set roles.kwok.enabled=true")
+    learn_kinds(admin)
+    with admin.replicas("nodeclaims", "kwok"):
+        node = launch_node(api)
+    helm = f"helm uninstall dra-scheduler -n {OPERATOR_NAMESPACE}"
+    assert helm in refusal_to_uninstall(admin)
+
+    admin.run(helm)
+
+    assert admin.run(f"kubectl get deployments,clusterroles,flowschemas -A {OURS} -o name") == ""
+    assert "deletionTimestamp" not in api.get(NODE_CLAIMS, "machine")["metadata"]
+    assert "NodeClaim machine" in refusal_to_uninstall(admin)
+
+    # Whoever deletes the CRD without asking is stuck, and the same commands get them out.
+    api.delete(DEFINITIONS, "nodeclaims.karpenter.sh")
+    wait_until(lambda: "deletionTimestamp" in api.get(NODE_CLAIMS, "machine")["metadata"], "the NodeClaim's deletion")
+    admin.run(documented("ownerReferences"))
+    wait_until(lambda: not api.find(DEFINITIONS, "nodeclaims.karpenter.sh"), "the CRD to go")
+
+    uninstall_twice(admin)
+    assert {"ownerReferences", "deletionTimestamp"}.isdisjoint(api.get("v1/nodes", node)["metadata"])
+
+
+def test_kubectl_uninstalls_only_once_the_nodes_are_removed(admin: Administrator) -> None:
+    api, kwok = admin.api, "manifests/overlays/kwok"
+    admin.run(f"{BY_KUBECTL} && kubectl apply -f {kwok}/access.yaml -f {kwok}/kwok.yaml")
+    learn_kinds(admin)
+    with admin.replicas("nodeclaims", "kwok"):
+        node = launch_node(api)
+
+        assert "kubectl delete nodepools,nodeclaims --all" in refusal_to_uninstall(admin)
+        assert "NodeClaim machine" in admin.attempt("dra uninstall --without karpenter").stderr
+        node_class = {"group": "karpenter.k8s.aws", "kind": "EC2NodeClass", "name": "default"}
+        spec = {"template": {"spec": {"nodeClassRef": node_class, "requirements": []}}}
+        api.create({"apiVersion": "karpenter.sh/v1", "kind": "NodePool", "metadata": {"name": "theirs"}, "spec": spec})
+        assert "by name and not with --all" in admin.attempt("dra uninstall").stderr
+
+        admin.run(documented("delete nodepools"))
+    wait_until(lambda: not api.find("v1/nodes", node), "the node to go")
+
+    uninstall_twice(admin)
+
+
+def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin: Administrator) -> None:
+    api, install = admin.api, "dra install --crds | kubectl apply -f -"
+    admin.run(install)
+    await_crds(api)
+    metadata = {"name": "held", "finalizers": ["example.com/hold"]}
+    api.create({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": metadata, "spec": {}})
+
+    assert "Queue held (example.com/hold)" in refusal_to_uninstall(admin)
+
+    admin.run("dra uninstall --without kai | kubectl delete -f -")
+    assert {one["spec"]["group"] for one in api.items(DEFINITIONS)} == {"scheduling.run.ai", "kai.scheduler"}
+
+    api.patch(path_of(QUEUES, "held"), {"metadata": {"finalizers": None}})
+    # At once, while the server has no cache of the new kinds.
+    admin.run(f"{install}\n{UNINSTALL}")
+    assert not api.items(DEFINITIONS)

@@ -1,0 +1,146 @@
+"""The chart's policy and roles for tenants, tried by a user who has the role `edit` in one namespace."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import count
+
+import pytest
+
+from dra_builders import manifests
+from dra_builders.shorthand import merged
+from dra_cluster.apart import group_api
+from dra_controlplane.client import ApiClient, ApiError, Json, path_of
+from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
+from dra_controlplane.installation import await_crds
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_manifests.administrator import Administrator
+
+pytestmark = pytest.mark.controlplane
+
+QUEUE = "kai.scheduler/queue"
+HELM = "helm upgrade -i dra manifests/chart -n dra-scheduler-system --create-namespace --set tenants.enabled=true"
+HELM += ",queueReaders={tenants},defaultQueue.enabled=true,defaultQueue.resources.cpu.limit=0"
+NAMES = (f"object-{number}" for number in count())
+CONTAINERS = [manifests.container("main", limits={"cpu": "100m"})]
+GANG = {"name": "workers", "schedulingPolicy": {"gang": {"minCount": 2}}}
+OBJECTS: dict[str, Json] = {
+    "Pod": manifests.pod(""),
+    "ReplicaSet": manifests.workload("ReplicaSet", "app", 0),
+    "ResourceClaim": manifests.claim("", manifests.request("gpu", "gpu.example.com")),
+    "Workload": {"apiVersion": group_api(), "kind": "Workload", "spec": {"podGroupTemplates": [GANG]}},
+}
+
+
+@pytest.fixture(scope="module")
+def admin() -> Iterator[Administrator]:
+    plane = ControlPlane(
+        feature_gates={"GenericWorkload": True},
+        apiserver_flags=(f"--runtime-config={group_api()}=true",),
+        profile=replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},clusterrole-aggregation-controller"),
+    )
+    with plane:
+        administrator = Administrator(plane)
+        administrator.run(f"""
+            {HELM}
+            kubectl label namespace default dra-scheduler.dev/queue=own
+            kubectl create rolebinding tenant --clusterrole=edit --user=tenant
+        """)
+        await_crds(administrator.api)
+        yield administrator
+
+
+@pytest.fixture(scope="module")
+def tenant(admin: Administrator) -> ApiClient:
+    client = ApiClient.from_kubeconfig(admin.plane.kubeconfig_for_user("tenant", "tenants"))
+
+    def is_in_force(kind: str) -> bool:
+        is_refused = "may not use" in refusal(client, new(kind, {QUEUE: "other"}))
+        return is_refused and not refusal(client, new(kind, {QUEUE: "own"}))
+
+    # Policies, the namespace's label and the parts of the role `edit` each take effect in their own time.
+    wait_until(lambda: all(map(is_in_force, OBJECTS)), "the policy and the rights to apply")
+    return client
+
+
+def new(kind: str, labels: Json) -> Json:
+    return merged(OBJECTS[kind], {"metadata": {"name": next(NAMES), "labels": labels}})
+
+
+def refusal(client: ApiClient, body: Json) -> str:
+    try:
+        client.apply(body)
+    except ApiError as error:
+        return str(error)
+    return ""
+
+
+@pytest.mark.parametrize("kind", OBJECTS)
+def test_a_tenant_names_only_its_own_queue_and_cannot_change_it(tenant: ApiClient, kind: str) -> None:
+    own = new(kind, {QUEUE: "own"})
+
+    assert "may not use" in refusal(tenant, new(kind, {QUEUE: "other"}))
+    assert "may not use" in refusal(tenant, new(kind, {"project": "other"}))
+    assert not refusal(tenant, own)
+    assert not refusal(tenant, merged(own, {"metadata": {"labels": {"app": "web"}}}))
+    for change in (
+        {"labels": {QUEUE: "default-queue"}},
+        {"labels": {"priorityClassName": "inference"}},
+        {"annotations": {"dra-scheduler.dev/queue": "own"}},
+    ):
+        assert "cannot be changed" in refusal(tenant, merged(own, {"metadata": change}))
+
+
+def test_the_policy_holds_for_those_who_may_write_pod_groups(admin: Administrator, tenant: ApiClient) -> None:
+    group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "group"}}
+
+    assert "403" in refusal(tenant, group | {"spec": {"queue": "own"}})
+    assert "may not use" in refusal(admin.api, group | {"spec": {"queue": "other"}})
+    assert not refusal(admin.api, group | {"spec": {"queue": "own"}})
+    assert "cannot be changed" in refusal(
+        admin.api, group | {"spec": {"queue": "own", "preemptibility": "preemptible"}}
+    )
+
+
+def test_a_tenant_reads_queues_and_writes_none(tenant: ApiClient) -> None:
+    queue = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "mine"}, "spec": {}}
+
+    tenant.items("scheduling.run.ai/v2/queues")
+    assert "403" in refusal(tenant, queue)
+
+
+def test_orphaning_running_pods_makes_no_room_in_the_queue(admin: Administrator, tenant: ApiClient) -> None:
+    def submit(name: str) -> None:
+        job = manifests.workload("Job", name, 1, containers=CONTAINERS, restartPolicy="Never")
+        tenant.create(merged(job, {"metadata": {"labels": {QUEUE: "own"}}}))
+
+    def told(name: str) -> str:
+        pods = tenant.items("v1/pods", namespace="default", selectors={"labelSelector": f"app={name}"})
+        return str([(pod["spec"].get("nodeName"), pod["status"].get("conditions")) for pod in pods])
+
+    admin.api.request("DELETE", path_of("v1/pods", namespace="default"))
+    admin.api.create(manifests.node("worker"))
+    spec = {"resources": {"cpu": {"quota": 100, "limit": 100}, "memory": {"quota": -1, "limit": -1}}}
+    admin.api.create({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "own"}, "spec": spec})
+    with admin.replicas("scheduler"):
+        submit("first")
+        wait_until(lambda: "('worker'" in told("first"), "the first pod to be bound")
+
+        tenant.delete("batch/v1/jobs", "first", namespace="default", options={"propagationPolicy": "Orphan"})
+        wait_until(lambda: not tenant.find("batch/v1/jobs", "first", namespace="default"), "the pod to be orphaned")
+        submit("second")
+
+        wait_until(lambda: "queue own would exceed its cpu limit" in told("second"), "the second pod to be refused")
+
+
+def test_without_shared_queues_every_pod_of_this_scheduler_names_its_queue(
+    admin: Administrator, tenant: ApiClient
+) -> None:
+    assert not refusal(tenant, new("Pod", {}))
+
+    admin.run(f"{HELM} --set-json 'tenants.sharedQueues=[]'")
+
+    wait_until(lambda: "need the label" in refusal(tenant, new("Pod", {})), "the stricter policy")
+    assert "may not use" in refusal(tenant, new("Pod", {QUEUE: "default-queue"}))
+    assert not refusal(tenant, new("Pod", {QUEUE: "own"}))
+    assert not refusal(tenant, merged(new("Pod", {}), {"spec": {"schedulerName": "default-scheduler"}}))

@@ -1,0 +1,126 @@
+# Each step applies a world in the shorthand, and says what comes of it. Every case runs with and without a restart
+# before each step. `age` is in seconds. `node` are the annotations of node n, `gated` is whether it has the taint,
+# `claims` are those that are left, and `failures` the counts and offerings in the status of each type.
+shapes:
+  - &ours {karpenter.sh/do-not-disrupt: "true", dra-scheduler.dev/protected: "true"}
+  - &users {karpenter.sh/do-not-disrupt: "true"}
+  - &new {types: [t, u], needs: {zone: [z1, z2]}, pods: [p], drivers: [a], delegated: true}
+  - &launched
+    <<: *new
+    machine: m
+    is: {type: t, zone: z1, capacity: on-demand}
+    conditions: {Launched: "True"}
+  - &registered {<<: *launched, node: n, conditions: {Launched: "True", Registered: "True"}}
+  - &theirs {machine: m, node: n, conditions: {Launched: "True", Registered: "True"}}
+  - &gated {machine: m, labels: {pool: default}, taints: ["dra-scheduler.dev/drivers-not-ready:NoSchedule"]}
+  - &open {machine: m}
+  - &published [{node: n, pool: n, devices: [a-0]}]
+  - &waits {wants: [r]}
+  - &runs {wants: [r], runs: n}
+  - &sold-out {t: {launch: [1, z1, z2]}, u: {launch: [1, z1]}}
+
+cases:
+  a node is protected from before its gate opens until its pod has ended:
+    - {world: {nodeclaims: {c: *registered}, nodes: {n: *gated}, pods: {p: *waits}}, node: *ours, gated: true}
+    - {world: {slices: *published}, node: *ours}
+    - {world: {pods: {p: *runs, plain: {runs: n}}}, node: *ours}
+    - {world: {pods: {p: {<<: *runs, phase: Succeeded}}}}
+  a pod that is bound elsewhere keeps no node:
+    - {world: {nodeclaims: {c: *registered}, nodes: {n: *open}, pods: {p: *waits}}, node: *ours}
+    - {world: {pods: {p: {<<: *runs, runs: other}}}}
+  a pod that never binds keeps its node while its gang may still gather:
+    - world: {nodeclaims: {c: {<<: *registered, age: 2200, gang: g}}, nodes: {n: *open}, pods: {p: *waits}}
+    - {world: {nodeclaims: {d: {<<: *new, pods: [q], gang: h}}}, claims: [c, d]}
+    - {world: {nodeclaims: {e: {<<: *new, pods: [r], gang: g}}}, claims: [c, d, e], node: *ours}
+    - {world: {}, gone: {pods: [p]}, claims: [c, d, e]}
+  a member without devices keeps the node of its gang:
+    - {world: {nodeclaims: {c: {<<: *registered, gang: g}}, nodes: {n: *open}, pods: {p: {runs: n}}}, node: *ours}
+    - {world: {}, gone: {pods: [p]}}
+  and so does its replacement of another name:
+    - world:
+        nodeclaims: {c: {<<: *registered, gang: "PodGroup default/g,PodGroup default/pg-train-u1"}}
+        nodes: {n: *open}
+        pods: {plain: {runs: n}, other: {runs: n, metadata: {annotations: {pod-group-name: h}}}}
+    - {world: {pods: {q: {runs: n, metadata: {annotations: {pod-group-name: g}}}}}, node: *ours}
+    - {world: {}, gone: {pods: [q]}}
+    - world: {pods: {r: &of-job {runs: n, metadata: {ownerReferences: [{apiVersion: batch/v1, kind: Job, name: train, uid: u1, controller: true}]}}}}
+      node: *ours
+    - {world: {pods: {r: {<<: *of-job, phase: Succeeded}}}}
+  a node of Karpenter is protected while a pod has devices on it:
+    - world: {nodeclaims: {c: *theirs}, nodes: {n: *open}, pods: {monitor: {<<: *runs, daemon: d}, plain: {runs: n}}}
+    - world:
+        pods: {p: {runs: n, tolerates: ["karpenter.sh/disrupted:NoSchedule"], status: {extendedResourceClaimStatus: {resourceClaimName: x}}}}
+      node: *ours
+    - {world: {}, gone: {pods: [p]}}
+  the annotation of a user stays:
+    - {world: {nodeclaims: {c: *theirs}, nodes: {n: {<<: *open, metadata: {annotations: *users}}}, pods: {p: *runs}}, node: *users}
+    - {world: {}, gone: {pods: [p]}, node: *users}
+  and so does one that a user puts on the NodeClaim later:
+    - {world: {nodeclaims: {c: *theirs}, nodes: {n: *open}, pods: {p: *runs}}, node: *ours}
+    - {world: {nodeclaims: {c: {<<: *theirs, metadata: {annotations: *users}}}}, node: *ours}
+    - {world: {}, gone: {pods: [p]}, node: *users}
+  a user may switch the protection off:
+    - world: {nodeclaims: {c: *theirs}, nodes: {n: {<<: *open, metadata: {annotations: &no {karpenter.sh/do-not-disrupt: "false"}}}}, pods: {p: *runs}}
+      node: *no
+  another mode lifts the protection:
+    - {world: {nodeclaims: {c: *theirs}, nodes: {n: *open}, pods: {p: *runs}}, node: *ours}
+    - {world: {}, mode: gate}
+  the gate waits for the resources of device plugins:
+    - world:
+        nodeclaims: {c: {<<: *registered, metadata: {annotations: {dra-scheduler.dev/requested-resources: example.com/nic}}}}
+        nodes: {n: *gated}
+        slices: *published
+      gated: true
+    - {world: {nodes: {n: {<<: *gated, has: {example.com/nic: 1}}}}}
+  a launch that Karpenter ends backs off all that it allowed:
+    - {world: {nodeclaims: {c: *new}}}
+    - {world: {nodeclaims: {c: {<<: *new, deleted: 0}}}, failures: *sold-out}
+    - {world: {}, gone: {nodeclaims: [c]}, claims: [], failures: *sold-out}
+  also if the NodeClaim is gone before anybody looks:
+    - {world: {nodeclaims: {c: *new}}}
+    - {world: {}, gone: {nodeclaims: [c]}, watched: true, claims: [], failures: *sold-out}
+  no type is to blame while the pool is not ready:
+    - {world: {pools: {default: {}}, nodeclaims: {c: {<<: *new, deleted: 0}}}}
+  a launch that keeps failing ends early:
+    - {world: {nodeclaims: {c: {<<: *new, age: 90}}}}
+    - world: {nodeclaims: {c: {<<: *new, age: 90, status: {conditions: [{type: Launched, status: Unknown, reason: LaunchFailed}]}}}}
+      claims: []
+      failures: *sold-out
+  a launch that nobody begins ends:
+    - {world: {nodeclaims: {c: {<<: *new, age: 310}}}, claims: [], failures: *sold-out}
+  a machine that does not register ends:
+    - {world: {nodeclaims: {c: {<<: *launched, age: 910}}}, claims: [], failures: &absent {t: {registration: [1, z1]}}}
+  it counts too if Karpenter ends it first:
+    - {world: {nodeclaims: {c: {<<: *launched, age: 30, deleted: 0}}}}
+    - {world: {nodeclaims: {c: {<<: *launched, age: 910, deleted: 0}}}, failures: *absent}
+  a node whose driver never publishes ends:
+    - world: {nodeclaims: {c: {<<: *registered, age: 910}}, nodes: {n: *gated}}
+      gated: true
+      claims: []
+      failures: {t: {device: [1, z1]}}
+  a NodeClaim of Karpenter is never ended:
+    - {world: {nodeclaims: {c: {<<: *registered, age: 910, delegated: false}, d: {types: [t], age: 910}}, nodes: {n: *gated}}, gated: true, claims: [c, d]}
+  a good node ends the row of failures:
+    - {world: {types: {t: {status: {launchFailures: 3, launchRetryAfter: "2020-01-01T00:00:00Z"}}}}, claims: [], failures: {t: {launch: [3]}}}
+    - {world: {nodeclaims: {c: *registered}, nodes: {n: *open}}}
+  a node on which Karpenter waits for a resource of DRA is finished when its pod has ended:
+    - world:
+        nodeclaims:
+          c: &stuck
+            machine: m
+            node: n
+            spec: {resources: {requests: {nvidia.com/gpu: "1"}}}
+            status: {conditions: [{type: Registered, status: "True", lastTransitionTime: "2999-01-01T00:00:00Z"}, &waiting {type: Initialized, status: Unknown, reason: ResourceNotRegistered}]}
+        nodes: {n: &unfinished {machine: m, labels: {karpenter.sh/nodepool: default}}}
+        slices: *published
+      mode: gate
+    - world: {pods: {p: &served {runs: n, asks: {nvidia.com/gpu: 1}, status: {extendedResourceClaimStatus: {resourceClaimName: x}}}}}
+      watched: true
+    - {world: {}, gone: {pods: [p]}, watched: true, finished: [c]}
+  one that nobody was seen to use is finished after the gate's deadline, if a driver has published:
+    - world:
+        nodeclaims: {c: &old {<<: *stuck, status: {conditions: [{type: Registered, status: "True", lastTransitionTime: "2020-01-01T00:00:00Z"}, *waiting]}}}
+        nodes: {n: *unfinished}
+    - {world: {pods: {plain: {runs: n}, monitor: {runs: n, daemon: d}}}}
+    - {world: {slices: *published}}
+    - {world: {}, gone: {pods: [plain]}, finished: [c]}

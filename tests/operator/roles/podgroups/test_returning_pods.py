@@ -1,0 +1,142 @@
+"""Pods that return wait until the role has compared their group with the workload."""
+
+import asyncio
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.shorthand import merged
+from dra_operating.api import ApiInMemory
+from dra_operator.api.leases import Leadership
+from dra_operator.roles.podgroups.role import PodGroupsRole
+from dra_operator.settings import Role, Settings
+from dra_operator.watch.cache import Cache
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.model.podgroups import MANAGED_BY
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import read
+
+COLLECTION = "/apis/kubeflow.org/v1/paddlejobs"
+WORKLOAD = "/apis/kubeflow.org/v1/namespaces/n/paddlejobs/w"
+GROUP = "/apis/scheduling.run.ai/v2alpha2/namespaces/n/podgroups/pg-w-u"
+OWNER = {"apiVersion": "kubeflow.org/v1", "kind": "PaddleJob", "name": "w", "uid": "u", "controller": True}
+
+
+def workload(replicas):
+    metadata = {"name": "w", "namespace": "n", "uid": "u", "generation": replicas, "resourceVersion": "1"}
+    return {"metadata": metadata, "spec": {"paddleReplicaSpecs": {"Worker": {"replicas": replicas}}}}
+
+
+def pod(name, **annotations):
+    metadata = {"name": name, "namespace": "n", "uid": name, "ownerReferences": [OWNER], "annotations": annotations}
+    return read({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"schedulerName": "dra-scheduler"}})
+
+
+class Stage(ApiInMemory):
+    """The server, the role and a scheduler. The watch of workloads shows only what is put into `events`."""
+
+    def __init__(self):
+        super().__init__()
+        self.events, self.asked, self.told = asyncio.Queue(), asyncio.Queue(), []
+        self.cache, self.cluster, self.written = Cache(), Cluster(grouping=Grouping.WATCHED), asyncio.Queue()
+        leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
+        leadership.take()
+        self.role = PodGroupsRole(Settings(), api=self, cache=self.cache, tell=self.told.append, leadership=leadership)
+        self.put(WORKLOAD, workload(2))
+
+    async def get(self, path):
+        if path.startswith(COLLECTION):
+            return {"metadata": {"resourceVersion": "1"}, "items": [workload(2)]}
+        if path == WORKLOAD:
+            self.asked.put_nowait(self.objects[path]["metadata"]["generation"])
+        return await super().get(path)
+
+    async def watch(self, path, version, accept=""):
+        while True:
+            yield {"type": "MODIFIED", "object": await self.events.get()}
+
+    async def create(self, path, body):
+        return self.store(body)
+
+    async def patch(self, path, body):
+        return self.store(merged(self.objects[path], body))
+
+    def store(self, body):
+        group = read(self.put(GROUP, body))
+        self.cache.put(group)
+        self.show(group)
+        self.written.put_nowait(group)
+        return body
+
+    def show(self, value):
+        self.role.changed(value)
+        self.cluster.apply(value)
+
+    def delete_pod(self, value):
+        self.role.removed(value)
+        self.cluster.remove(Pod, value.key)
+
+    def minimum(self, member):
+        job = self.cluster.jobs.job_of(member)
+        return job.fault.reason if job.fault else job.root.minimum
+
+
+@pytest.fixture
+async def stage():
+    made = Stage()
+    tasks = list(map(asyncio.create_task, made.role.jobs()))
+    async with asyncio.timeout(60):
+        yield made
+    for task in tasks:
+        task.cancel()
+
+
+async def test_pods_that_return_after_an_edit_wait_for_a_late_watch(stage):
+    stage.show(old := pod("old"))
+    await stage.written.get()
+    assert stage.minimum(old) == 2
+
+    stage.delete_pod(old)
+    stage.put(WORKLOAD, workload(4))
+    stage.show(new := pod("new"))
+    while await stage.asked.get() < 4:
+        pass
+    await stage.asked.get()
+    assert stage.minimum(new) == "PodGroupNotCreated"
+
+    stage.events.put_nowait(workload(4))
+    await stage.written.get()
+    assert stage.minimum(new) == 4
+
+
+async def test_a_group_of_an_earlier_release_is_not_trusted_once_its_pods_are_gone(stage):
+    metadata = {"name": "pg-w-u", "namespace": "n", "labels": MANAGED_BY, "ownerReferences": [OWNER]}
+    stage.store({"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": metadata, "spec": {}})
+    for _ in ("by the earlier release", "by the role"):
+        await stage.written.get()
+
+    stage.show(new := pod("new"))
+    assert stage.minimum(new) == "PodGroupNotCreated"
+    await stage.written.get()
+    assert stage.minimum(new) == 2
+
+
+async def test_a_running_gang_takes_a_replacement_without_the_role(stage):
+    stage.show(first := pod("a"))
+    await stage.written.get()
+    other = pod("b")
+
+    for value in (replace(other, spec=replace(other.spec, node_name="node")), new := pod("c")):
+        stage.cluster.apply(value)
+    stage.cluster.remove(Pod, first.key)
+
+    assert stage.minimum(new) == 2
+
+
+async def test_a_required_level_that_the_group_lacks_is_reported(stage):
+    stage.show(pod("a", **{"kai.scheduler/topology-required-placement": "rack"}))
+
+    await stage.written.get()
+
+    assert "does not honour the annotation kai.scheduler/topology-required-placement: rack" in stage.told[0].message

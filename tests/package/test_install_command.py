@@ -1,0 +1,115 @@
+import json
+
+import pytest
+import yaml
+
+from dra_cases.command import dra
+from dra_controlplane.installation import CRDS
+from dra_scheduling import __version__
+from dra_simulator.install.shipped_files import OPERATOR, samples
+
+DEFINITION = "CustomResourceDefinition"
+
+
+def printed(*words):
+    ended = dra("install", *words)
+    assert (ended.code, ended.err) == (0, "")
+    return [one for one in yaml.load_all(ended.out, yaml.CSafeLoader) if one]
+
+
+def containers(objects):
+    return [one["spec"]["template"]["spec"]["containers"][0] for one in objects if one["kind"] == "Deployment"]
+
+
+def test_crds_come_first_then_the_rendered_chart() -> None:
+    crds, operator = printed("--crds"), printed("--no-crds")
+
+    assert [one["kind"] for one in crds] == [DEFINITION] * len(list(CRDS.glob("*.yaml")))
+    assert operator == [one for one in yaml.load_all(OPERATOR.read_text(), yaml.CSafeLoader) if one]
+    assert printed() == crds + operator
+
+
+@pytest.mark.parametrize(
+    ("owners", "groups"),
+    [
+        (["kai"], {"dra-scheduler.dev", "karpenter.sh"}),
+        (["karpenter"], {"dra-scheduler.dev", "kai.scheduler", "scheduling.run.ai"}),
+        (["kai", "karpenter"], {"dra-scheduler.dev"}),
+    ],
+)
+def test_the_crds_of_other_programs_are_left_out(owners, groups) -> None:
+    assert {one["spec"]["group"] for one in printed("--crds", *(f"--without={one}" for one in owners))} == groups
+
+
+@pytest.mark.parametrize(
+    ("given", "used"),
+    [
+        ("example.com:5000/dra", f"example.com:5000/dra:{__version__}"),
+        ("example.com/dra:mine", "example.com/dra:mine"),
+        ("dra@sha256:0a", "dra@sha256:0a"),
+    ],
+)
+def test_an_image_without_a_tag_gets_the_version(given, used) -> None:
+    assert [one["image"] for one in containers(printed("--no-crds", "--image", given))] == [used] * 4
+
+
+def test_a_setting_reaches_every_role_once() -> None:
+    for container in containers(printed("--no-crds", "--set=DRA_SCHEDULER_NAME=a,b", "--set=DRA_EVICTION=off")):
+        chosen = [one["value"] for one in container["env"] if one["name"] in {"DRA_SCHEDULER_NAME", "DRA_EVICTION"}]
+        assert chosen == ["a,b", "off"]
+
+
+def test_another_namespace_is_named_everywhere_but_not_created() -> None:
+    text = dra("install", "--no-crds", "-n", "y").out
+
+    assert "dra-scheduler-system" not in text
+    assert "kind: Namespace" not in text
+    # kubectl reads a bare y as true.
+    assert "namespace: 'y'" in text
+
+
+@pytest.mark.parametrize(
+    ("words", "said"),
+    [
+        ("--set DRA_EVICTIONS=off", "did you mean DRA_EVICTION?"),
+        ("--set DRA_EVICTION=never", "expected one of on, report, off"),
+        ("--set eviction", "expected DRA_NAME=VALUE"),
+        ("--set DRA_ROLES=binder", "is set by the manifests"),
+        ("--set DRA_BUDGETS=best-effort", "need the right to delete pods"),
+        ("--set DRA_DEFAULT_QUEUE={}", "need the right to create queues"),
+        ('--set DRA_DEFAULT_QUEUE={"gpus":{}}', "expected a Queue's spec.resources as JSON"),
+        ("--crds --image x", "apply to the operator"),
+        ("--image=", "expected REPOSITORY[:TAG]"),
+        ("-n My_Team", "expected the name of a namespace"),
+        ("--sample nothing", "device-class"),
+        ("--sample never-fits -n team", "give it to kubectl"),
+    ],
+)
+def test_what_would_not_work_is_refused_before_anything_is_printed(words, said) -> None:
+    ended = dra("install", *words.split())
+
+    assert (ended.code, ended.out) == (2, "")
+    assert said in ended.err
+
+
+@pytest.mark.parametrize("name", samples())
+def test_a_sample_is_objects_for_kubectl(name) -> None:
+    objects = printed("--sample", name)
+
+    assert objects
+    assert all(one["metadata"]["name"] for one in objects)
+
+
+def test_the_example_runs_one_gang_and_says_why_the_other_waits() -> None:
+    ended = dra("simulate", "--example", "-o", "table")
+
+    assert (ended.code, ended.err) == (0, "")
+    assert "5 of 7 pods placed, 3 nodes, 8 of 10 devices allocated" in ended.out
+    assert "PodGroup default/fine-tuning does not fit: there is room for 1 of 2 pods" in ended.out
+    assert json.loads(dra("check", "-", text=dra("install", "--sample=example").out).out) == []
+
+
+def test_the_edit_that_the_example_suggests_places_another_pod() -> None:
+    edited = dra("install", "--sample=example").out.replace("minMember: 2", "minMember: 1")
+
+    assert "6 of 7 pods placed" in dra("simulate", "-", "-o", "table", text=edited).out

@@ -1,0 +1,85 @@
+"""A newcomer with a wheel, kubectl and an empty cluster."""
+
+import json
+import subprocess
+from functools import partial
+
+import pytest
+
+from dra_cases.command import dra
+from dra_cluster.operators import RunningOperator
+from dra_controlplane.installation import await_crds
+from dra_controlplane.server import ControlPlane
+from dra_controlplane.waiting import wait_until
+from dra_scheduling import __version__
+from dra_tools.programs import program
+from dra_tools.wheels import build_wheel, install_wheel, outside
+
+pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
+
+
+@pytest.fixture(scope="module")
+def wheel(tmp_path_factory):
+    return build_wheel(tmp_path_factory.mktemp("dist"))
+
+
+@pytest.fixture(scope="module")
+def empty_plane():
+    with ControlPlane() as plane:
+        yield plane
+
+
+def run(folder, *command, text=None):
+    environment = outside() | {"HOME": str(folder)}
+    ended = subprocess.run(
+        command, input=text, cwd=folder, env=environment, capture_output=True, text=True, check=False
+    )
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    return ended.stdout
+
+
+@pytest.mark.parametrize("python", ["python3.11", "python3.13"])
+def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, empty_plane, python, tmp_path) -> None:
+    programs = install_wheel(wheel, program(python), tmp_path / "venv")
+    installed = partial(run, tmp_path, programs / "dra")
+    kubectl = partial(run, tmp_path, program("kubectl"), f"--kubeconfig={empty_plane.kubeconfig}")
+    api, namespace = empty_plane.client(), python.replace(".", "-")
+    assert wheel.name == f"dra_scheduler-{__version__}-py3-none-any.whl"
+    assert installed("install") == dra("install").out
+    assert json.loads(installed("simulate", "--example")) == json.loads(dra("simulate", "--example").out)
+
+    kubectl("apply", "-f", "-", text=installed("install", "--crds"))
+    await_crds(api)
+    # The kubeconfig comes by its flag. An empty variable keeps the checkout off the path.
+    operator = RunningOperator(
+        python,
+        kubeconfig=tmp_path / "absent",
+        folder=tmp_path,
+        settings={"PYTHONPATH": "", "DRA_EVICTIONS": "off"},
+        command=[str(programs / "dra-operator"), f"--kubeconfig={empty_plane.kubeconfig}"],
+    )
+    try:
+        operator.run()
+        kubectl("create", "namespace", namespace)
+        wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace=namespace), "the default account")
+        samples = installed("install", "--sample=simulation", "--sample=device-class", "--sample=extended-resource")
+        kubectl("apply", f"--namespace={namespace}", "-f", "-", text=samples)
+        # There is no kubelet to report that the nodes are ready.
+        for node in ("node-a", "node-b"):
+            api.patch(f"/api/v1/nodes/{node}", {"spec": {"taints": None}})
+
+        pod = partial(api.get, "v1/pods", "extended-resource", namespace=namespace)
+        wait_until(lambda: pod()["spec"].get("nodeName"), "the pod to be bound", seconds=90)
+
+        (claim,) = api.items("resource.k8s.io/v1/resourceclaims", namespace=namespace)
+        assert len(claim["status"]["allocation"]["devices"]["results"]) == 2
+        assert operator.metric("dra_scheduler_published_devices") == 8
+        assert operator.metric('dra_scheduler_job_wait_seconds_count{queue=""}') >= 1
+        found = json.loads(installed("doctor", f"--kubeconfig={empty_plane.kubeconfig}"))
+        assert [one["status"] for one in found if one["check"] == "leaders"] == ["ok"] * 4
+        assert operator.terminate()[0] == 0
+    finally:
+        operator.kill()
+    first, second = map(json.loads, operator.log.read_text().splitlines()[:2])
+    assert (first["version"], first["eviction"]) == (__version__, "on")
+    assert second["problem"] == "DRA_EVICTIONS is no setting: did you mean DRA_EVICTION?"

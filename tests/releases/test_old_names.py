@@ -1,0 +1,206 @@
+"""Programs in the words of the first release work, and are told today's."""
+
+import subprocess
+import sys
+from importlib import import_module
+
+import pytest
+import structlog
+import yaml
+
+from dra_binder.binder import Binder
+from dra_binder.ports import Ports
+from dra_binder.settings import BinderSettings
+from dra_deprecated.old_places import dropped, moved
+from dra_releases.names import resolve
+from dra_releases.offers import opened
+from dra_scheduling import Cluster, read
+from dra_scheduling.cluster.pod_refusals import class_of
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.model.slices import DeviceSelector
+
+pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated:DeprecationWarning")
+
+
+def first_cluster(*kinds):
+    cluster = Cluster(scheduler_name="dra-scheduler")
+    objects = [read(one) for one in opened("7817166", "objects.json") if one["kind"] in kinds]
+    for one in objects:
+        cluster.apply(one)
+    return cluster, {(type(one).__name__, one.metadata.name): one for one in objects}
+
+
+def test_every_old_name_leads_to_what_the_table_says():
+    for module, names in moved().items():
+        for name, (new_module, new_name) in names.items():
+            assert resolve(module, name) is resolve(new_module, new_name), f"{module}.{name}"
+
+
+def test_a_dropped_constant_keeps_its_last_value():
+    for module, values in dropped().items():
+        assert {name: resolve(module, name) for name in values} == values
+    assert resolve("dra_operator.watch.session", "GONE") == b'"code":410'
+
+
+def test_a_warning_names_the_new_place_and_the_line_of_the_caller():
+    with pytest.warns(DeprecationWarning, match="use") as caught:  # noqa: PT031
+        from dra_scheduling.pools import NodePool  # noqa: F401, PLC0415
+
+        assert Cluster(scheduler_name="a").scheduler_name == "a"
+        BinderSettings(scheduler_name="a")
+
+    assert {one.filename for one in caught} == {__file__}
+    assert {str(one.message) for one in caught} == {
+        "dra_scheduling.pools.NodePool is deprecated: use dra_scheduling.devices.PoolOnNode",
+        "scheduler_name of Cluster.__init__ is deprecated: use scheduler_names",
+        "scheduler_name of Cluster is deprecated: use scheduler_names",
+        "scheduler_name of BinderSettings is deprecated: use scheduler_names",
+    }
+
+
+def test_what_never_existed_is_still_missing():
+    with pytest.raises(ModuleNotFoundError):
+        import_module("dra_scheduling.cel.nothing")
+    with pytest.raises(AttributeError, match="has no attribute 'nothing'"):
+        resolve("dra_scheduling.cel", "nothing")
+
+
+def test_todays_names_neither_warn_nor_open_the_table():
+    program = (
+        "import dra_scheduling.cycle.scheduler, dra_binder.binder, dra_deprecated.old_places as old;"
+        "assert old.moved.cache_info().currsize == 0"
+    )
+
+    subprocess.run([sys.executable, "-W", "error", "-c", program], check=True)
+
+
+@pytest.mark.parametrize("made", [lambda: Cluster("gpu"), lambda: BinderSettings(scheduler_name="gpu")])
+def test_one_scheduler_name_is_a_set_of_one(made):
+    assert (made().scheduler_names, made().scheduler_name) == ({"gpu"}, "gpu")
+
+
+def test_an_old_and_a_new_keyword_together_are_refused():
+    with pytest.raises(TypeError, match="both scheduler_name and scheduler_names"):
+        Cluster(scheduler_name="a", scheduler_names=frozenset("b"))
+
+
+def test_a_cycle_with_a_clock():
+    from dra_scheduling.cycle import bind_request, by_clock, schedule  # noqa: PLC0415
+    from dra_scheduling.model.outcomes import Assignment  # noqa: PLC0415
+
+    cluster, objects = first_cluster("Node", "ResourceSlice", "DeviceClass", "Pod", "ResourceClaim")
+
+    (outcome,) = schedule(cluster, [objects["Pod", "in-flight"]], by_clock(lambda: 0.0)).outcomes
+
+    assert isinstance(outcome, Assignment)
+    (claim,) = bind_request(outcome).spec.resource_claim_allocations
+    assert [one.device for one in claim.allocation.devices.results] == ["gpu-2"]
+
+
+def test_the_marks_of_a_ledger():
+    from dra_scheduling.ledger import Ledger, Source  # noqa: PLC0415
+
+    ledger, (first, second) = Ledger(), (DeviceID("gpu.example.com", "pool", name) for name in "ab")
+    ledger.hold(Source("claim", "one"), "one", [first])
+    outer = ledger.mark()
+    ledger.release(Source("claim", "one"))
+    inner = ledger.mark()
+    ledger.hold(Source("claim", "two"), "two", [second])
+
+    ledger.rewind(outer)
+
+    assert ledger.taken_in(first.pool_key) == {"a"}
+    with pytest.raises(ValueError, match="settled or undone"):
+        ledger.rewind(inner)
+    ledger.settle()
+    with pytest.raises(ValueError, match="settled or undone"):
+        ledger.rewind(outer)
+
+
+def test_an_outlook_without_a_node_leaves_the_cluster_as_it_is():
+    from dra_scheduling.candidates import Budget  # noqa: PLC0415
+    from dra_scheduling.cluster.refusing import usable_claims  # noqa: PLC0415
+    from dra_scheduling.disruption import Outlook  # noqa: PLC0415
+
+    cluster, objects = first_cluster("Node", "ResourceSlice", "DeviceClass", "Pod", "ResourceClaim")
+    (node,), pod, waiting = cluster.nodes, objects["Pod", "running"], objects["Pod", "in-flight"]
+    outlook = Outlook(cluster)
+
+    situation = outlook.without(frozenset({node}), [pod])
+
+    assert (situation.closed, situation.going) == ({node}, {pod.metadata.uid})
+    assert outlook.pods_on(node) == (pod,)
+    assert outlook.reached(outlook.loosened([pod], situation.replanning), ()) == [node]
+    shape = class_of(cluster, waiting, usable_claims(cluster, waiting))
+    assert outlook.order_of(shape, Budget(steps=1000)) == (node,)
+
+
+def test_former_functions_of_the_command_line():
+    from dra_simulator.check.offer import compile_remarks  # noqa: PLC0415
+    from dra_simulator.documents import ManifestLoader  # noqa: PLC0415
+    from dra_simulator.schema import fields_that_do_not_exist  # noqa: PLC0415
+
+    pod, other = yaml.load_all("{apiVersion: v1, kind: Pod, spec: {node: a}}\n---\n{day: 2026-01-01}", ManifestLoader)
+
+    assert other == {"day": "2026-01-01"}
+    assert [one.path for one in fields_that_do_not_exist(pod)] == ["$.spec.node"]
+    assert [one.path for one in compile_remarks([DeviceSelector()], "$")] == ["$[0].cel"]
+
+
+def test_the_old_loader_can_be_extended():
+    from dra_simulator.documents import ManifestLoader  # noqa: PLC0415
+
+    class Loader(ManifestLoader):
+        pass
+
+    Loader.add_constructor("!twice", lambda _, node: node.value * 2)
+
+    assert yaml.load("1: !twice a", Loader) == {"1": "aa"}  # noqa: S506  a safe loader
+
+
+def test_a_pool_takes_its_old_keywords_and_the_search_calls_no_wrapper():
+    from dra_scheduling.pools import NodePool  # noqa: PLC0415
+    from dra_scheduling.pools.selections import selection, wish  # noqa: PLC0415
+
+    cluster, _ = first_cluster("Node", "ResourceSlice", "DeviceClass", "Pod", "ResourceClaim")
+    (state,) = cluster.nodes.values()
+    (pool,) = cluster.pools.on_node(state.place)
+    anything = wish(selection(()))
+
+    again = NodePool(pool.key, pool.pool, sights=pool.sights, features=cluster.features)
+
+    assert again.available(anything, stock=pool.stock(cluster.ledger)) == 0b111100
+    assert not any(hasattr(one, "__wrapped__") for one in (NodePool.available_for, NodePool.roomy_for))
+
+
+async def test_the_binder_works_through_ports_of_the_first_release():
+    from dra_binder.testing import ports as fakes  # noqa: PLC0415
+    from dra_binder.testing.server import InMemoryServer  # noqa: PLC0415
+    from dra_scheduling.testing import node, pod  # noqa: PLC0415
+
+    class OwnPods(fakes.InMemoryPods):
+        async def bind(self, pod, node):
+            await super().bind(pod, node)
+
+    server, report = InMemoryServer(), fakes.InMemoryReport()
+    server.put(node("a"))
+    waiting = server.put(pod("one"))
+    spec = BindRequestSpec(pod_name="one", selected_node="a", pod_uid=waiting.metadata.uid)
+    request = server.put(BindRequest(metadata=ObjectMeta(name="one", namespace="default"), spec=spec))
+    view = fakes.InMemoryView(server)
+    ports = Ports(
+        claims=fakes.InMemoryClaims(server),
+        pods=OwnPods(server),
+        bind_requests=fakes.InMemoryBindRequests(server),
+        view=view,
+        clock=server.clock,
+        changes=fakes.InMemoryChanges(server, view),
+        report=report,
+    )
+
+    await Binder(ports).run(request, structlog.get_logger())
+
+    assert server.bindings == [("uid-default-one", "a")]
+    assert report.events == [("Bound", "uid-default-one", "")]

@@ -1,0 +1,61 @@
+"""Which refused pods ask other autoscalers for a node, in a cluster whose only node has no GPUs."""
+
+import pytest
+import yaml
+
+from dra_cases.gpu_clusters import cluster_of
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Refused
+
+CASES = yaml.safe_load("""
+no limit: {pods: {p: {count: 3, queue: free}}, asking: 3}
+too large: {pods: {p: {gpus: 3}}, asking: 0}
+no such queue: {pods: {p: {queue: missing}}, asking: 0}
+a backlog: {pods: {p: {count: 5}}, asking: 2}
+the limit of the parent: {pods: {p: {count: 2}, r: {count: 2, queue: other}}, asking: 3}
+not preemptible: {pods: {p: {count: 2, priority: 100}}, asking: 1}
+a gang over the limit: {groups: {g: {min: 3, queue: q}}, pods: {p: {count: 3, group: g}}, asking: 0}
+a gang within the limit: {groups: {g: {min: 2, queue: q}}, pods: {p: {count: 2, group: g}}, asking: 2}
+an incomplete gang: {groups: {g: {min: 2, queue: q}}, pods: {p: {group: g}}, asking: 0}
+""")
+QUOTAS = {
+    "top": {"quota": 3, "limit": 3},
+    "q": {"quota": 1, "limit": 2, "parent": "top"},
+    "other": {"quota": 1, "parent": "top"},
+    "free": 0,
+}
+
+
+def full_cluster(case):
+    pods = {name: {"queue": "q", "gpus": 1, "by": "name", **pod} for name, pod in case["pods"].items()}
+    return cluster_of({"nodes": {"n": {}}, "quotas": QUOTAS, "groups": case.get("groups", {}), "pods": pods})
+
+
+def asking(cluster, demand, now=0.0):
+    refused = [one for one in schedule(cluster, cluster.pending()).outcomes if isinstance(one, Refused)]
+    beyond = demand.beyond_limits(refused, now)
+    return [one.pod for one in refused if not queue_reason(one) and one.pod.metadata.uid not in beyond]
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_only_pods_that_could_use_a_node_ask_for_one(case):
+    cluster = full_cluster(case)
+    demand = AutoscalerDemand(cluster)
+
+    first = asking(cluster, demand)
+
+    assert len(first) == case["asking"]
+    assert asking(cluster, demand) == first
+
+
+def test_the_next_pod_asks_once_an_earlier_one_is_gone_or_has_asked_in_vain():
+    cluster = full_cluster({"pods": {"p": {"count": 7}}})
+    demand = AutoscalerDemand(cluster)
+    gone, stays = asking(cluster, demand)
+
+    cluster.remove(Pod, gone.key)
+
+    assert [stays, cluster.pending()[1]] == asking(cluster, demand, 1.0)
+    assert len(asking(cluster, demand, 1.0 + COUNTED_SECONDS)) == 4

@@ -1,0 +1,241 @@
+# The words are those of tests/scenarios, and of dra_builders/staged_workloads.py for `workloads`. A step `creates` pods of
+# these, `launches` the planned nodes, and expects places to be `held` by node. Each case is also played with a restart
+# before every step.
+
+of three leaders only the one starts whose workers fit:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {llm: {kind: lws, replicas: 3}}
+  steps:
+    leaders: {creates: ['llm-?'], binds: llm-0@n1, held: {n1: 2}, waits: {'llm-[12]': 'does not fit*not created yet'}}
+    strangers get only the rest: {pods: {stranger: {count: 2}}, binds: 1 stranger-*}
+    a long image pull: {seconds: 3000, held: {n1: 2}, charged: {default-queue: 4}}
+    one worker is created: {creates: [llm-0-1], seconds: 2}
+    the other one too: {creates: [llm-0-2], binds: 2 llm-0-*, held: {}}
+    more room: {adds: {nodes: {n2: {gpus: 4}}}, binds: '1 stranger-*, llm-1@n2', held: {n2: 2}}
+
+the quota of the workers is held:
+  world: {nodes: {n1: {gpus: 8}, n2: {gpus: 8}}, quotas: {q: {quota: 4, limit: 4}}}
+  workloads: {llm: {kind: lws, replicas: 3, queue: q, by: template}}
+  steps:
+    leaders: {creates: ['llm-?'], binds: llm-0@*, waits: {'llm-[12]': limit}, charged: {q: 3}}
+    strangers: {pods: {stranger: {count: 2, queue: q}}, binds: 1 stranger-*}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}, charged: {q: 4}}
+
+the places are free when the leader is gone:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    strangers: {pods: {stranger: {count: 3}}, waits: {stranger-*: ''}}
+    the workload is deleted: {removes: [Pod/llm-0, StatefulSet/*, PodGroup/*], binds: 3 stranger-*, held: {}}
+
+a replica that is created anew keeps its room while a stranger waits:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws, by: template}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    workers: {creates: [llm-0-*], pods: {stranger: {}}, binds: 2 llm-0-*}
+    all are deleted: {removes: [Pod/llm-*], seconds: 5}
+    the new leader: {creates: [llm-0], binds: llm-0@*, seconds: 200, held: {n1: 2}, charged: {default-queue: 3}}
+    the new workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
+
+a held node is cordoned:
+  world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}, n3: {gpus: 4}}}
+  workloads: {llm: {kind: lws, leader: {spec: {nodeSelector: {for: leader}}}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n2: 2}}
+    cordoned: {adds: {nodes: {n2: {gpus: 2, closed: true}}}, held: {n3: 2}}
+
+a held node is lost:
+  world: {nodes: {n1: {gpus: 1, labels: {for: leader}}, n2: {gpus: 2}}}
+  workloads: {llm: {kind: lws, leader: {spec: {nodeSelector: {for: leader}}}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@n1, held: {n2: 2}}
+    lost: {removes: [Node/n2], held: {}}
+    another node: {adds: {nodes: {n3: {gpus: 2}}}, held: {n3: 2}}
+    workers: {creates: [llm-0-*], pods: {stranger: {}}, binds: 2 llm-0-*@n3}
+
+workers that ask for more than their template hold nothing for long:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    workers:
+      creates: [llm-0-*]
+      admitted: {spec: {nodeSelector: {tier: other}}}
+      pods: {stranger: {}}
+      held: {n1: 2}
+    time passes: {seconds: 310, binds: stranger@*, held: {}}
+
+workers that go elsewhere free their places:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    workers:
+      adds: {nodes: {n2: {gpus: 2, labels: {tier: other}}}}
+      creates: [llm-0-*]
+      admitted: {spec: {nodeSelector: {tier: other}}}
+      binds: 2 llm-0-*@n2
+      held: {}
+
+the group of a gated leader asks for no share:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 0, b: 0}}
+  workloads: {llm: {kind: lws, queue: a}}
+  steps:
+    gated:
+      creates: [llm-0]
+      admitted: {spec: {schedulingGates: [{name: later}]}}
+      pods: {other: {count: 4, queue: b}}
+      binds: 4 other-*
+      shares: {b: 4}
+
+a leader waits for the claim template of its workers:
+  world: {nodes: {n1: {gpus: 8}}}
+  templates: []
+  workloads: {llm: {kind: lws, workers: {by: template, gpus: 2}}}
+  steps:
+    leader: {creates: [llm-0], waits: {llm-0: ResourceClaimTemplate default/gpus-2}}
+    the template:
+      adds:
+        objects:
+          template:
+            apiVersion: resource.k8s.io/v1
+            kind: ResourceClaimTemplate
+            metadata: {name: gpus-2, namespace: default, uid: gpus-2}
+            spec: {spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu.nvidia.com, count: 2}}]}}}
+      binds: llm-0@*
+      charged: {default-queue: 5}
+
+workers without a template are taken to be like their leader:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {llm: {kind: lws, bare: true}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*, held: {n1: 2}}
+
+workers are expected to tolerate the taint of their extended resource:
+  world: {nodes: {cpu: {}, n1: {gpus: 2, taints: ['nvidia.com/gpu=present:NoSchedule']}}}
+  workloads: {llm: {kind: lws, leader: {gpus: 0}}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@cpu, held: {n1: 2}}
+
+victims go for the whole group:
+  world: {nodes: {n1: {gpus: 1}, n2: {gpus: 2}}, pods: {low: {runs: {n1: 1, n2: 2}}}}
+  workloads: {llm: {kind: lws, class: high}}
+  steps:
+    the promise: {creates: [llm-0], binder: paused, waits: {llm-0: eviction}}
+    the eviction: {pods: {stranger: {}}, evicts: 3 low-*, binds: llm-0@*}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
+
+a leader that fits evicts for its workers:
+  world: {nodes: {n1: {gpus: 1}, n2: {gpus: 2}}, quotas: {a: 3, b: 0}, pods: {over: {queue: b, runs: {n2: 2}, moves: true}}}
+  workloads: {llm: {kind: lws, queue: a, by: template}}
+  steps:
+    reclaim: {creates: [llm-0], evicts: 2 over-*, reason: Reclaim, binds: llm-0@*, charged: {a: 3}}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
+
+nobody is evicted for a leader whose workers will not fit:
+  world: {nodes: {n1: {gpus: 3}}, pods: {low: {runs: {n1: 2}}, top: {runs: n1, priority: 90}}}
+  workloads: {llm: {kind: lws, class: high}}
+  steps:
+    leader: {creates: [llm-0], seconds: 100, waits: {llm-0: preemption}}
+
+nothing is reclaimed for a group beyond its quota:
+  world: {nodes: {n1: {gpus: 4}}, quotas: {a: 2, b: 2}, pods: {over: {queue: b, runs: {n1: 4}}}}
+  workloads: {llm: {kind: lws, queue: a}}
+  steps:
+    leader: {creates: [llm-0], seconds: 100}
+
+a higher priority takes the held places with their leader:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {llm: {kind: lws}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    urgent: {pods: {urgent: {gpus: 2, priority: 75}}, seconds: 60, evicts: llm-0, binds: urgent@*, held: {}}
+
+another queue reclaims the held places with their leader:
+  world: {nodes: {n1: {gpus: 3}}, quotas: {a: 3, b: 0}}
+  workloads: {llm: {kind: lws, queue: b}}
+  steps:
+    leader: {creates: [llm-0], binds: llm-0@*}
+    reclaim: {pods: {owner: {gpus: 2, queue: a}}, seconds: 60, evicts: llm-0, reason: Reclaim, binds: owner@*, held: {}}
+
+nodes are made for the workers before the leader starts:
+  world: {nodes: {n1: {gpus: 1}}, pools: {default: {}}, types: {two: {devices: {a: 2}}}}
+  workloads: {llm: {kind: lws, by: template}}
+  steps:
+    plan: {creates: [llm-0], waits: {llm-0: ''}, held: {}}
+    the node comes: {launches: true, binds: llm-0@*, charged: {default-queue: 3}}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
+
+an exclusive replica takes only a rack that holds all of it:
+  world: &racks
+    nodes:
+      a1: {gpus: 2, labels: {rack: a}}
+      b1: {gpus: 2, labels: {rack: b}}
+      b2: {gpus: 1, labels: {rack: b}}
+      c1: {gpus: 8, labels: {rack: c}}
+  workloads: {llm: {kind: lws, replicas: 3, exclusive: true, policy: LeaderCreated}}
+  steps:
+    leaders: {creates: ['llm-?'], binds: 'llm-0@b?, llm-1@c1', waits: {llm-2: rack}}
+    workers: {creates: ['llm-[01]-*'], binds: '2 llm-0-*@b?, 2 llm-1-*@c1', held: {}}
+
+each exclusive subgroup needs a rack of its own:
+  world: {nodes: {a1: {gpus: 1, labels: {rack: a}}, b1: {gpus: 4, labels: {rack: b}}}}
+  workloads: {llm: {kind: lws, size: 4, segment: 2, exclusive: true}}
+  steps:
+    one rack is too few: {creates: [llm-0], waits: {llm-0: does not fit}}
+    a second one: {adds: {nodes: {c1: {gpus: 2, labels: {rack: c}}}}, binds: 'llm-0@[bc]1'}
+    workers: {creates: [llm-0-*], binds: '3 llm-0-*@[bc]1', held: {}}
+
+the leaders of an exclusive JobSet start together in racks that hold their Jobs:
+  world: *racks
+  workloads: {train: {kind: jobset, exclusive: true, jobs: {w: {replicas: 2, pods: 3}}}}
+  steps:
+    one leader: {creates: [train-w-0-0], seconds: 2}
+    both: {creates: [train-w-1-0], binds: '1 train-*@b?, 1 train-*@c1', charged: {default-queue: 6}}
+    the first followers: {creates: ['train-w-?-1'], seconds: 2, binds: ''}
+    all followers: {creates: ['train-w-?-2'], binds: '2 train-*@b?, 2 train-*@c1', held: {}}
+
+an exclusive Job with a minimum of one still needs a rack for all its pods:
+  world: *racks
+  workloads:
+    train: {kind: jobset, exclusive: true, jobs: {w: {pods: 4, annotations: {kai.scheduler/batch-min-member: '1'}}}}
+  steps:
+    leader: {creates: [train-w-0-0], binds: train-w-0-0@c1, held: {c1: 3}}
+    one follower: {creates: [train-w-0-1], binds: train-w-0-1@c1, held: {c1: 2}}
+    the others: {creates: ['train-w-0-[23]'], binds: 2 train-*@c1, held: {}}
+
+an exclusive JobSet waits while one Job has no rack:
+  world: *racks
+  workloads: {train: {kind: jobset, exclusive: true, jobs: {w: {replicas: 3, pods: 3}}}}
+  steps:
+    leaders: {creates: ['train-w-?-0'], waits: {train-*: does not fit}, held: {}}
+
+a part that others wait for starts only with room for them:
+  world: {nodes: {n1: {gpus: 3}}}
+  workloads: {train: {kind: jobset, jobs: {driver: {}, w: {pods: 3, after: driver}}}}
+  steps:
+    driver: {creates: [train-driver-*], waits: {train-*: does not fit}}
+    room: {adds: {nodes: {n2: {gpus: 1}}}, binds: train-driver-0-0@*}
+    workers: {creates: [train-w-*], pods: {stranger: {}}, binds: 3 train-w-*, held: {}}
+
+the workers of an MPIJob start only with room for the launcher:
+  world: {nodes: {n1: {gpus: 2}}}
+  workloads: {mpi: {kind: mpi}}
+  steps:
+    workers: {creates: [mpi-worker-*], waits: {mpi-*: does not fit}}
+    room: {adds: {nodes: {n2: {gpus: 1}}}, binds: 2 mpi-worker-*}
+    stranger: {pods: {stranger: {}}}
+    launcher: {creates: [mpi-launcher], binds: mpi-launcher@*, held: {}}
+
+new nodes for an exclusive replica are in one rack:
+  world:
+    nodes: {a1: {gpus: 2, labels: {rack: a}}}
+    pools: {default: {labels: {rack: b}}}
+    types: {two: {devices: {a: 2}}}
+  workloads: {llm: {kind: lws, size: 4, exclusive: true, policy: LeaderCreated}}
+  steps:
+    plan: {creates: [llm-0], waits: {llm-0: waits for NodeClaim}}
+    the nodes come: {launches: true, binds: llm-0@default-*, charged: {default-queue: 4}}
+    workers: {creates: [llm-0-*], seconds: 60, binds: 3 llm-0-*@default-*, held: {}}

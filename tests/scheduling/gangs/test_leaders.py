@@ -1,0 +1,206 @@
+"""Leaders that are placed before the rest of their group exists. The cases are in `leaders.yaml`."""
+
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+import msgspec
+import pytest
+import yaml
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import merged
+from dra_builders.staged_workloads import KINDS, claim_template, claims_of
+from dra_cases.command import as_list, dra
+from dra_scenarios.offline import _observed
+from dra_scenarios.scenario import Scenario, Step, differences
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
+from dra_scheduling.cycle.group_reports import group_report, pod_group_status
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.grouping.pod_grouper import PodGrouper
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.wire import read, write
+from dra_simulator.gang_controllers import add_workload
+from dra_simulator.launch.simulated_cluster import SimulatedCluster
+from dra_simulator.launch.simulated_provider import Catalogue, Provider
+from dra_simulator.result import result_of
+from dra_simulator.simulate import simulation_of
+
+CASES = yaml.load(Path(__file__).with_name("leaders.yaml").read_text(), yaml.CSafeLoader)
+PRIORITIES = {"priorities": {"usual": 50, "high": 75}}
+
+
+class StagedStep(Step, frozen=True):
+    """A step of a scenario in which controllers also create pods, with a patch if they are `admitted` otherwise."""
+
+    creates: tuple[str, ...] = ()
+    admitted: dict = {}  # noqa: RUF012  msgspec copies it
+    launches: bool = False
+    held: dict[str, int] | None = None
+
+
+class WatchedCluster(SimulatedCluster):
+    """Fails if anything is to be written about a stand-in."""
+
+    def _carry_out(self, decisions):
+        promised = [one for group in decisions.promises for one in group.members]
+        nominated = [one for order in decisions.node_claims for one in order.nominated]
+        for one in (*decisions.outcomes, *decisions.withdrawn_promises, *promised, *nominated):
+            assert not is_stand_in(one.pod), one
+        for group in (*decisions.bind_groups, *decisions.promises):
+            gangs = [bind_request(one).spec.gang for one in group.members]
+            assert all(gang.size == len(group.members) for gang in gangs if gang), gangs
+        return super()._carry_out(decisions)
+
+
+class Run:
+    """Plays the controllers as far as the steps say, and the role `podgroups`."""
+
+    def __init__(self, case):
+        world = Scenario(name="", world=merged(PRIORITIES, case["world"]), steps={}).manifests(NOW)
+        templates = [claim_template(gpus) for gpus in case.get("templates", (1, 2))]
+        self.played = WatchedCluster(map(read, (*world, *templates)), DEFAULT_SETTINGS, (), time_of(NOW))
+        self.grouper = PodGrouper(DEFAULT_SETTINGS.scheduler_names)
+        self.workloads, self.to_come = [], {}
+        for name, said in case["workloads"].items():
+            workload, *others = KINDS[said["kind"]](name, said)
+            add_workload(self.grouper, workload)
+            self.workloads.append(workload)
+            self.to_come |= {one["metadata"]["uid"]: one for one in others}
+
+    def restart(self):
+        api = self.played.api
+        for group in api.of(PodGroup):
+            report = group_report(api.cluster, api.cluster.jobs.get(JobKey(*group.key)), {})
+            api.put(msgspec.structs.replace(group, status=pod_group_status(report, group.status, time_of(api.time))))
+        self.played = WatchedCluster(api.objects.values(), DEFAULT_SETTINGS, (), time_of(api.time))
+
+    def change(self, step):
+        api = self.played.api
+        for pattern in step.removes:
+            for (kind, key), value in list(api.objects.items()):
+                if fnmatchcase(f"{kind.__name__}/{key.name}", pattern):
+                    api.delete(value) if isinstance(value, Pod) else api.remove(value)
+                    self.grouper.remove(value)
+        for body in step.manifests(api.time):
+            api.put(read(body))
+        pods = [one for one in self.to_come.values() if one["kind"] == "Pod"]
+        for pod in (one for name in step.creates for one in pods if fnmatchcase(one["metadata"]["name"], name)):
+            self._create(merged(pod, step.admitted))
+        for key in self.grouper.groups if step.creates else ():
+            group = self.grouper.group(key)
+            if api.get(type(group), group.key) is None:
+                api.put(group)
+
+    def play(self, step):
+        self.change(step)
+        played = self.played
+        played.evictions.done.clear()
+        played.outcomes = {
+            key: one
+            for key, one in played.outcomes.items()
+            if (pod := played.cluster.pod(key)) and not pod.spec.node_name
+        }
+        if step.launches:
+            slices = played.api.of(ResourceSlice)
+            played.launch(Provider(played.cluster, Catalogue(played.cluster), slices, time_of(played.api.time)))
+        played.plan() if step.binder == "paused" else played.run_for(step.seconds)
+        problems = list(differences(step, _observed(result_of(simulation_of(played)), step)))
+        nodes = [one.node for one in played.cluster.holds if one.kind == "leader"]
+        if step.held is not None and (held := {node: nodes.count(node) for node in nodes}) != step.held:
+            problems.append(f"places are held on {held}, expected {step.held}")
+        return problems
+
+    def _create(self, body):
+        for owner in body["metadata"]["ownerReferences"]:
+            if owner["kind"] != "Pod" and owner["uid"] in self.to_come:
+                self._create(self.to_come[owner["uid"]])
+        for value in map(read, (*claims_of(body), body)):
+            self.played.api.put(value)
+            self.grouper.apply(value)
+
+
+def steps_of(case):
+    return {name: msgspec.convert(said, StagedStep) for name, said in case["steps"].items()}
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["steady", "restarts"])
+@pytest.mark.parametrize("name", CASES)
+def test_a_leader_starts_only_with_room_and_quota_for_its_group(name, restarts):
+    run = Run(CASES[name])
+    for title, step in steps_of(CASES[name]).items():
+        if restarts:
+            run.restart()
+        assert run.play(step) == [], title
+
+
+def started(objects):
+    scheduler = Scheduler()
+    for event in (*map(ObjectChanged, objects), LeadershipChanged(is_leading=True)):
+        scheduler.observe(event, NOW)
+    return scheduler
+
+
+def waiting_leader():
+    run = Run({"world": {"nodes": {"n1": {"gpus": 2}}}, "workloads": {"llm": {"kind": "lws", "by": "template"}}})
+    run.change(StagedStep(creates=("llm-0",)))
+    return run
+
+
+def test_the_group_of_a_waiting_leader_says_what_it_lacks_and_counts_only_real_pods():
+    run = waiting_leader()
+    run.played.run_for(5)
+
+    simulation = simulation_of(run.played)
+
+    (gang,) = simulation.gangs
+    assert (gang["status"], gang["pending"], simulation.pods) == ("GangDoesNotFit", 1, 1)
+    assert "with the 2 pods that are not created yet" in gang["message"]
+
+
+def test_explain_says_what_the_group_of_a_waiting_leader_lacks():
+    run = waiting_leader()
+
+    ended = dra(
+        "explain", "pod", "llm-0", "-f", "-", "-o", "table", text=as_list(map(write, run.played.api.objects.values()))
+    )
+
+    assert "0 placed and 1 pending: does not fit" in ended.out, ended
+    assert "with the 2 pods that are not created yet" in ended.out
+
+
+def test_the_holds_end_when_the_leaders_bind_request_cannot_be_written():
+    run = Run({"world": {"nodes": {"n1": {"gpus": 3}}}, "workloads": {"llm": {"kind": "lws"}}})
+    run.change(StagedStep(creates=("llm-0",)))
+    scheduler = started(run.played.api.objects.values())
+    (leader,) = (one.pod for one in scheduler.decide(NOW).assignments)
+    assert len(scheduler.cluster.holds) == 2
+
+    scheduler.observe(BindRequestWrite(leader.key, leader.metadata.uid, WriteResult.REFUSED), NOW)
+
+    assert (scheduler.decide(NOW).assignments, len(scheduler.cluster.holds)) == ((), 0)
+    assert [one.pod for one in scheduler.decide(NOW + 2).assignments] == [leader]
+    assert len(scheduler.cluster.holds) == 2
+
+
+def test_a_scheduler_goes_on_from_a_snapshot_with_stand_ins():
+    objects = list(waiting_leader().played.api.objects.values())
+    first = started(objects)
+    assert not first.decide(NOW).assignments
+    assert first.backlog.waiting == 1
+    second = Scheduler(objects=objects, state=first.state)
+
+    for body in Step(adds={"nodes": {"n2": {"gpus": 1}}}).manifests(NOW):
+        for scheduler in (first, second):
+            scheduler.observe(ObjectChanged(read(body)), NOW + 5)
+    decisions = second.decide(NOW + 5)
+
+    assert [one.pod.metadata.name for one in decisions.assignments] == ["llm-0"]
+    assert decisions == first.decide(NOW + 5)
+    assert list(second.cluster.holds) == list(first.cluster.holds) != []

@@ -1,0 +1,98 @@
+"""The last check refuses what a faulty search might propose. The proposals are right ones, tampered with."""
+
+import pytest
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_cases.gpu_clusters import objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.model.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.victims.last_check import ForJob, Stranded, eviction_refusal
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.settings import DEFAULT_EVICTION
+from dra_scheduling.victims.units import FREE, Unit
+
+OWN = {"runs": "a", "gpus": 1, "queue": "q", "moves": True}
+WORLD = {
+    "nodes": {"a": {"gpus": 15, "cpu": 99}},
+    "quotas": {"q": 14, "p": 1},
+    "budgets": {"b": 1},
+    "groups": {
+        "gang": {"min": 2, "queue": "q"},
+        "short": {"min": 3, "queue": "q"},
+        "tree": {"queue": "q", "minGroups": 1, "subgroups": {"x": {"min": 1}, "y": {"min": 2}}},
+    },
+    "pods": {
+        "low": {**OWN, "started": 1},
+        "equal": {**OWN, "priority": 9},
+        "other": {**OWN, "queue": "p"},
+        "foreign": {**OWN, "scheduler": "default-scheduler"},
+        "fixed": {**OWN, "is": "non-preemptible"},
+        **{name: {**OWN, "budget": "b"} for name in ("b1", "b2")},
+        **{name: {**OWN, "group": "gang"} for name in ("g1", "g2", "g3")},
+        **{name: {**OWN, "group": "short", "budget": "b"} for name in ("s1", "s2")},
+        **{name: {**OWN, "group": f"tree/{name[0]}"} for name in ("x1", "y1", "y2")},
+        "h": {"gpus": 1, "queue": "q", "priority": 9},
+    },
+}
+
+
+@pytest.fixture
+def cluster():
+    return VictimWorld(objects_of(WORLD)).scheduler.cluster
+
+
+def pods_named(cluster, names):
+    return [cluster.pod(ObjectKey("default", name)) for name in names.split()]
+
+
+@pytest.mark.parametrize(
+    ("names", "reason", "refusal"),
+    [
+        ("low", PREEMPT, ""),
+        ("equal", PREEMPT, "default/equal: of equal or higher priority"),
+        ("low other", PREEMPT, "default/other: of other queues"),
+        ("other", RECLAIM, "default/other: queue "),
+        ("foreign", PREEMPT, "default/foreign: held by pods of other schedulers"),
+        ("fixed", PREEMPT, "default/fixed: not preemptible"),
+        ("low", CONSOLIDATE, "default/low: "),
+        ("b1", PREEMPT, ""),
+        ("b1 b2", PREEMPT, "default/b2: protected by PodDisruptionBudget"),
+        ("g1", PREEMPT, ""),
+        ("g1 g2", PREEMPT, "default/g3 would be left behind"),
+        ("g1 g2 g3", PREEMPT, ""),
+        ("y1", PREEMPT, "default/y2 would be left behind"),
+        ("y1 y2", PREEMPT, ""),
+    ],
+)
+def test_victims_pass_only_with_a_right_as_whole_units_and_within_budgets(cluster, names, reason, refusal):
+    occupants = Occupants(cluster)
+    preemptor = preemptor_of(cluster, schedule(cluster, pods_named(cluster, "h")).outcomes)
+    found = find_victims(occupants, preemptor, DEFAULT_EVICTION, NOW).victims
+    victims = occupants.of(pods_named(cluster, names))
+    # As if they were leaving anyway, which is how inherited victims once got through.
+    proposal = replace(found, reason=reason, pods=victims, units=[Unit((one,), FREE) for one in victims])
+
+    said = eviction_refusal(cluster, ForJob(occupants, preemptor, proposal), DEFAULT_EVICTION, NOW)
+
+    assert said.startswith(refusal), said
+    assert bool(said) == bool(refusal), said
+
+
+@pytest.mark.parametrize(
+    ("names", "refusal"),
+    [
+        ("g1 g2 g3", "default/g1 belongs to a part that has its minimum"),
+        ("s1", "default/s2 would be left behind by PodGroup default/short"),
+        ("s1 s2", "default/s2: protected by PodDisruptionBudget default/b"),
+        ("s1 low", "default/low is no member of PodGroup default/short"),
+    ],
+)
+def test_a_stale_gang_passes_only_below_its_minimum_as_a_whole_and_within_budgets(cluster, names, refusal):
+    pods = pods_named(cluster, names)
+
+    assert eviction_refusal(cluster, Stranded(cluster.jobs.job_of(pods[0]), pods), DEFAULT_EVICTION, NOW) == refusal

@@ -1,0 +1,56 @@
+"""Jobs that need victims and new nodes together, through `dra simulate --launch`."""
+
+import json
+from copy import deepcopy
+
+import pytest
+import yaml
+
+from dra_builders.gpu_worlds import GPU_NAME, NOW, gpu_classes, gpu_manifests
+from dra_builders.shorthand import merged
+from dra_cases.command import as_list, dra
+from dra_scheduling.basics.times import time_of
+
+# A gang of queue b needs four nodes. Queue a has borrowed three, and two can be made.
+BASE, CASES = yaml.safe_load_all("""
+nodes: {n: {count: 3}}
+pools: {default: {limits: {nodes: 2}}}
+quotas: {a: 0, b: 8}
+groups: {g: {min: 4, queue: b}}
+pods: {lent: {queue: a, runs: {"n*": 1}, gpus: 2}, g: {group: g, count: 4, gpus: 2}}
+---
+# `ends` counts the NodeClaims, the victims and the bound members.
+as few victims as possible: {ends: [2, 2, 4]}
+small victims of two nodes: {world: {pods: {lent: {runs: {"n*": 2}, gpus: 1}}}, ends: [2, 4, 4]}
+victims within their quota: {world: {quotas: {a: 4}}, ends: [0, 0, 0]}
+a budget allows too few: {world: {budgets: {one: 1}, pods: {lent: {budget: one}}}, ends: [0, 0, 0]}
+both together are too little: {world: {groups: {g: {min: 6}}, quotas: {b: 12}, pods: {g: {count: 6}}}, ends: [0, 0, 0]}
+no right even with the new nodes: {world: {quotas: {b: 0}}, ends: [0, 0, 0]}
+eviction is off: {flags: [--no-evict], ends: [0, 0, 0]}
+by priority in one queue: {world: {pods: {lent: {queue: b}, g: {priority: 9}}}, ends: [2, 2, 4]}
+a gang over the limit of its queue:
+  {world: {quotas: {b: {quota: 8, limit: 8}}, pods: {lent: {queue: b}, g: {priority: 9}}}, ends: [1, 3, 4]}
+a lone pod over the limit and larger than the nodes:
+  world:
+    quotas: {a: {quota: 6, limit: 6}}
+    types: {t: {size: 4}}
+    pods: {g: {count: 1, group: null, queue: a, gpus: 4, priority: 9}}
+  ends: [1, 2, 1]
+""")
+
+
+@pytest.mark.parametrize("by", ["plugin", "name"])
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_nodes_are_launched_only_if_victims_may_go_for_the_rest(case, by):
+    world = deepcopy(merged(BASE, case.get("world", {})))
+    size = world.get("types", {}).get("t", {}).get("size", 2)
+    world["types"] = {"t": {"has": {GPU_NAME: size}} if by == "plugin" else {"devices": {"a": size}}}
+    world["nodes"]["n"] |= {"has": {GPU_NAME: 2}} if by == "plugin" else {"gpus": 2}
+    world["pods"] = {name: {k: v for k, v in pod.items() if v} | {"by": by} for name, pod in world["pods"].items()}
+    text = as_list([*gpu_classes(), *gpu_manifests(world)])
+
+    ended = dra("simulate", "-", "--now", time_of(NOW), "--launch", *case.get("flags", []), text=text)
+
+    result = json.loads(ended.out)
+    bound = [one for one in result["bindRequests"] if one["spec"]["podName"].startswith("g")]
+    assert [len(result["nodeClaims"]), len(result["evictions"]), len(bound)] == case["ends"], result["pending"]

@@ -1,0 +1,146 @@
+"""Workloads whose pods are created in stages, with the labels and terms that their controllers and webhooks add.
+
+Each function yields the workload, the objects between it and its pods, and all the pods that it will ever have.
+"""
+
+from dra_builders.gpu_worlds import GPU_CLASS, GPU_NAME
+from dra_builders.shorthand import merged
+from dra_builders.worlds import made
+
+LWS, JOBSET = "leaderworkerset.sigs.k8s.io/", "jobset.sigs.k8s.io/"
+RACK = "rack"
+
+
+def claim_template(gpus):
+    """Return the template that pods with so many GPUs name."""
+    request = {"name": "r", "exactly": {"deviceClassName": GPU_CLASS, "count": gpus}}
+    spec = {"spec": {"devices": {"requests": [request]}}}
+    return _made("resource.k8s.io/v1", "ResourceClaimTemplate", f"gpus-{gpus}", spec)
+
+
+def claims_of(pod):
+    """Yield the claims that the claim controller makes for a pod."""
+    for entry in pod["status"].get("resourceClaimStatuses", ()):
+        spec = claim_template(int(entry["resourceClaimName"].rpartition("-")[2]))["spec"]["spec"]
+        yield _made("resource.k8s.io/v1", "ResourceClaim", entry["resourceClaimName"], spec, pod)
+
+
+def leader_worker_set(name, said):
+    """`size` counts the leader. `leader` and `workers` are the words of their templates."""
+    size, segment = said.get("size", 3), said.get("segment", 0)
+    leader, worker = _template(said, "leader"), _template(said, "workers")
+    group = {"size": size} | ({} if said.get("bare") else {"leaderTemplate": leader, "workerTemplate": worker})
+    group |= {"subGroupPolicy": {"subGroupSize": segment}} if segment else {}
+    notes = {f"{LWS}{'subgroup-' if segment else ''}exclusive-topology": RACK} if said.get("exclusive") else {}
+    policy = said.get("policy", "LeaderReady")
+    spec = {"replicas": said.get("replicas", 1), "startupPolicy": policy, "leaderWorkerTemplate": group}
+    yield (top := _workload("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", name, spec, said, notes))
+    yield (leaders := _made("apps/v1", "StatefulSet", name, {}, top, labels={f"{LWS}name": name}))
+    for replica in range(spec["replicas"]):
+        owner = leaders
+        for index in range(size):
+            labels = {f"{LWS}name": name, f"{LWS}group-index": str(replica), f"{LWS}worker-index": str(index)}
+            key = f"{LWS}{'subgroup' if segment else 'group'}-key"
+            labels[key] = f"{name}-{replica}-{index // segment if segment else 0}"
+            own = merged(worker if index else leader, _exclusive(key, labels[key]) if notes else {})
+            pod_name = f"{name}-{replica}-{index}" if index else f"{name}-{replica}"
+            yield (pod := _pod(pod_name, own, owner, labels, {f"{LWS}size": str(size)}))
+            if not index:
+                yield (owner := _made("apps/v1", "StatefulSet", pod_name, {}, pod, labels={f"{LWS}name": name}))
+
+
+def job_set(name, said):
+    """`jobs` have `replicas`, `pods`, the job that they come `after` when it is ready, and the words of a template."""
+    notes = {f"alpha.{JOBSET}exclusive-topology": RACK} if said.get("exclusive") else {}
+    jobs = [
+        {
+            "name": part,
+            "replicas": one.get("replicas", 1),
+            "dependsOn": [{"name": one["after"], "status": "Ready"}] if "after" in one else [],
+            "template": {
+                "metadata": {"annotations": one.get("annotations", {})},
+                "spec": {"parallelism": one.get("pods", 1), "template": _template(said | one)},
+            },
+        }
+        for part, one in said["jobs"].items()
+    ]
+    yield (top := _workload("jobset.x-k8s.io/v1alpha2", "JobSet", name, {"replicatedJobs": jobs}, said, notes))
+    for part, replica in ((one, number) for one in jobs for number in range(one["replicas"])):
+        job_name, spec = f"{name}-{part['name']}-{replica}", part["template"]["spec"]
+        labels = {f"{JOBSET}replicatedjob-name": part["name"], f"{JOBSET}job-index": str(replica)}
+        labels[f"{JOBSET}job-key"] = job_name
+        yield (job := _made("batch/v1", "Job", job_name, spec, top, labels=labels))
+        own = merged(spec["template"], _exclusive(f"{JOBSET}job-key", job_name) if notes else {})
+        for index in range(spec["parallelism"]):
+            yield _pod(
+                f"{job_name}-{index}", own, job, labels, {"batch.kubernetes.io/job-completion-index": str(index)}
+            )
+
+
+def mpi_job(name, said):
+    """The launcher is created when the `size` workers are ready."""
+    launcher, worker, size = _template(said, "launcher"), _template(said, "workers"), said.get("size", 2)
+    parts = {"Launcher": {"replicas": 1, "template": launcher}, "Worker": {"replicas": size, "template": worker}}
+    spec = {"launcherCreationPolicy": "WaitForWorkersReady", "mpiReplicaSpecs": parts}
+    yield (top := _workload("kubeflow.org/v2beta1", "MPIJob", name, spec, said, {}))
+    yield (job := _made("batch/v1", "Job", f"{name}-launcher", {}, top))
+    yield _pod(f"{name}-launcher", launcher, job, {"training.kubeflow.org/job-role": "launcher"}, {})
+    for index in range(size):
+        yield _pod(f"{name}-worker-{index}", worker, top, {"training.kubeflow.org/job-role": "worker"}, {})
+
+
+KINDS = {"lws": leader_worker_set, "jobset": job_set, "mpi": mpi_job}
+
+
+def _template(said, role=""):
+    """Return a template with `gpus` (1), asked for `by` a template or by name, and with a further `spec`."""
+    own = said | said.get(role, {})
+    gpus, by_template = own.get("gpus", 1), own.get("by") == "template"
+    limits = {"cpu": "100m"} | ({GPU_NAME: gpus} if gpus and not by_template else {})
+    spec = {
+        "schedulerName": "dra-scheduler",
+        "terminationGracePeriodSeconds": 5,
+        "containers": [{"name": "main", "image": role or "app", "resources": {"limits": limits}}],
+        "resourceClaims": [{"name": "gpu", "resourceClaimTemplateName": f"gpus-{gpus}"}] if by_template else [],
+    }
+    return {"spec": merged(spec, own.get("spec", {}))}
+
+
+def _exclusive(key, value):
+    def terms(*expressions):
+        term = {
+            "topologyKey": RACK,
+            "labelSelector": {"matchExpressions": [{"key": key, **one} for one in expressions]},
+        }
+        return {"requiredDuringSchedulingIgnoredDuringExecution": [term]}
+
+    own, others = {"operator": "In", "values": [value]}, {"operator": "NotIn", "values": [value]}
+    return {"spec": {"affinity": {"podAffinity": terms(own), "podAntiAffinity": terms({"operator": "Exists"}, others)}}}
+
+
+def _workload(api_version, kind, name, spec, said, notes):
+    labels = {
+        "kai.scheduler/queue": said.get("queue", "default-queue"),
+        "priorityClassName": said.get("class", "usual"),
+    }
+    return _made(api_version, kind, name, spec, labels=labels, annotations=notes, generation=1)
+
+
+def _pod(name, template, owner, labels, notes):
+    pod = _made("v1", "Pod", name, template["spec"], owner, labels=labels, annotations=notes)
+    entries = template["spec"]["resourceClaims"]
+    names = [
+        {"name": one["name"], "resourceClaimName": f"{name}-{one['resourceClaimTemplateName']}"} for one in entries
+    ]
+    return {**pod, "status": {"resourceClaimStatuses": names}}
+
+
+def _made(api_version, kind, name, spec, owner=None, **meta):
+    owners = [] if owner is None else [_reference(owner)]
+    uid = f"{kind.lower()}-{name}"
+    return made(api_version, kind, name, spec=spec, namespace="default", uid=uid, ownerReferences=owners, **meta)
+
+
+def _reference(owner):
+    name, uid = owner["metadata"]["name"], owner["metadata"]["uid"]
+    return {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": name, "uid": uid, "controller": True}

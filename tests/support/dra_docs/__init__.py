@@ -1,0 +1,36 @@
+"""The manual and the other Markdown files, as the tests read them."""
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).parents[3]
+MANUAL = tuple(sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / "docs").rglob("*.md")))
+PAGES = (
+    "README.md",
+    "CONTRIBUTING.md",
+    "scheduling/dra_scheduling/README.md",
+    "tests/e2e/README.md",
+    "tests/workloads/README.md",
+    *MANUAL,
+)
+_FENCE = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.DOTALL | re.MULTILINE)
+
+
+def text_of(page: str) -> str:
+    """Return the file at this path of the checkout."""
+    return (ROOT / page).read_text()
+
+
+def prose(page: str) -> str:
+    """Return the page without its fenced blocks."""
+    return _FENCE.sub("", text_of(page))
+
+
+def blocks(page: str, *languages: str) -> list[str]:
+    """Return the page's fenced blocks of these languages."""
+    return [body for language, body in _FENCE.findall(text_of(page)) if language in languages]
+
+
+def code_spans(page: str) -> set[str]:
+    """Return what the prose has in backticks."""
+    return set(re.findall(r"`([^`]+)`", prose(page)))

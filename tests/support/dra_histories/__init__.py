@@ -1,0 +1,1 @@
+"""Plays random clusters over simulated hours, and checks what happened in them."""

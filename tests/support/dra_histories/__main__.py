@@ -1,0 +1,82 @@
+"""Plays random histories: ``python -m dra_histories --histories 1000``, or one with its story: ``--seed 7``.
+
+Exit status 0 if all invariants hold, 1 if not.
+"""
+
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from collections import Counter
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import INVARIANTS
+from dra_histories.failures import CRASH, judged, shrunk, story
+from dra_histories.plans import random_plan
+
+
+def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
+    began = time.process_time()
+    history, found = judged(random_plan(seed))
+    counts = Counter(one.reason for _, one in history if isinstance(one, ev.Evicted))
+    counts["hours"] = history[-1][0] / 3600 if history else 0
+    counts["CPU-seconds"] = time.process_time() - began
+    return found, counts
+
+
+def run(seeds: range, workers: int | None) -> int:
+    failed: dict[str, list[int]] = {name: [] for name in (*INVARIANTS, CRASH)}
+    totals = Counter()
+    with ProcessPoolExecutor(workers) as pool:
+        for seed, (found, counts) in zip(seeds, pool.map(summary, seeds, chunksize=10), strict=True):
+            totals.update(counts)
+            for one in found:
+                failed[one.invariant].append(seed)
+                if len(failed[one.invariant]) <= 10:
+                    print(f"seed {seed}: {one.invariant}: {one.text.splitlines()[-1]}", flush=True)
+    for name, some in failed.items():
+        print(f"{len(some):6} {name:7} {INVARIANTS.get(name, 'nothing raises an exception')}")
+    bad = {seed for some in failed.values() for seed in some}
+    print(f"{len(bad)} of {len(seeds)} histories fail;", ", ".join(f"{n:.0f} {k}" for k, n in sorted(totals.items())))
+    return int(bool(bad))
+
+
+def replay(seed: int) -> int:
+    plan = random_plan(seed)
+    found = judged(plan)[1]
+    print(story(shrunk(plan, found[0].invariant), found[0].invariant) if found else "all invariants hold")
+    return int(bool(found))
+
+
+def against(commit: str, words: list[str]) -> int:
+    """Run this tree's histories and checker on the scheduler of another commit."""
+    from dra_oracle.answers import CODE_OF_A_TREE, unpacked  # noqa: PLC0415  it needs this tree's scheduler
+
+    with tempfile.TemporaryDirectory() as name:
+        unpacked(commit, Path(name))
+        path = os.pathsep.join([*(str(Path(name, one)) for one in CODE_OF_A_TREE), str(Path(__file__).parents[1])])
+        command = [sys.executable, "-m", "dra_histories", *words, "--against", ""]
+        return subprocess.run(command, env=os.environ | {"PYTHONPATH": path}, cwd=name, check=False).returncode
+
+
+def main(words: list[str]) -> int:
+    parser = argparse.ArgumentParser(prog="python -m dra_histories", description=__doc__.partition("\n")[0])
+    parser.add_argument("--histories", type=int, default=1000, help="how many (default 1000)")
+    parser.add_argument("--first", type=int, default=0, help="the first seed (default 0)")
+    parser.add_argument("--seed", type=int, help="play only this one, shrink it if it fails, and print it")
+    parser.add_argument("--workers", type=int, help="how many processes (default: one a core)")
+    parser.add_argument("--against", metavar="COMMIT", help="play the scheduler of this commit")
+    options = parser.parse_args(words)
+    if options.against:
+        return against(options.against, words)
+    if options.seed is not None:
+        return replay(options.seed)
+    return run(range(options.first, options.first + options.histories), options.workers)
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

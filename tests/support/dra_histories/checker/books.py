@@ -1,0 +1,181 @@
+"""The cluster at one moment of a history, kept by adding up its events."""
+
+from collections import Counter
+from dataclasses import dataclass, field
+from math import inf
+
+from dra_histories.checker import events as ev
+
+NON_PREEMPTIBLE = 100
+"""With queues, jobs of this priority and above are never victims, except of system pods."""
+EDIT_SECONDS = 1.0
+"""So long an edit may take to reach the scheduler. Pods that were waiting before it may start by the old minimum."""
+
+
+@dataclass(eq=False)
+class Member:
+    made: ev.Created
+    gang: "Gang"
+    node: str = ""
+    devices: tuple[str, ...] = ()
+    bound_at: float = inf
+    is_nominated: bool = False
+    is_leaving: bool = False
+
+    @property
+    def runs(self) -> bool:
+        return bool(self.node) and not self.is_leaving
+
+
+@dataclass(eq=False)
+class Gang:
+    name: str
+    needs: ev.Needs
+    workload: ev.Submitted = field(default=ev.Submitted(""))
+    members: list[Member] = field(default_factory=list)
+    reached: dict[str, int] | None = None
+    """The minimum that it last had in full; None if it has not been whole since it started."""
+    lost_at: float = inf
+    """When the loss of a member left it, or one of its replicas, below the minimum."""
+    waits_until: float = 0.0
+    lost_room: bool = False
+    """A node was lost or cordoned while its leader waited for the rest. It was never whole, so it is not stale."""
+    edit: tuple[float, ev.Needs, list[Member]] | None = None
+    """When its needs last changed, with the needs and the members before that."""
+
+    @property
+    def running(self) -> list[Member]:
+        return [one for one in self.members if one.runs]
+
+    @property
+    def floor(self) -> dict[str, int]:
+        """The minimum, without what an edit has added while the gang ran."""
+        reached = self.needs.minimum if self.reached is None else self.reached
+        return {part: min(count, reached.get(part, 0)) for part, count in self.needs.minimum.items()}
+
+    @property
+    def is_whole(self) -> bool:
+        return bool(pods := self.running) and has(pods, self.floor)
+
+    @property
+    def is_in_part(self) -> bool:
+        return bool(pods := self.running) and (not has(pods, self.floor) or bool(halves(pods)))
+
+
+def halves(pods: list[Member]) -> list[Member]:
+    """Return the pods whose replica is not among these in full."""
+    counts = Counter(one.made.replica for one in pods)
+    return [one for one in pods if counts[one.made.replica] < one.made.hosts]
+
+
+def has(pods: list[Member], minimum) -> bool:
+    useless = halves(pods)
+    counts = Counter(one.made.part for one in pods if one not in useless)
+    return all(counts[part] >= count for part, count in minimum.items())
+
+
+def gpus(pods) -> int:
+    return sum(one.made.gpus for one in pods)
+
+
+class Books:
+    def __init__(self) -> None:
+        self.now = 0.0
+        self.queues: dict[str, ev.QueueSet] = {}
+        self.nodes: dict[str, ev.NodeSet] = {}
+        self.workloads: dict[str, ev.Submitted] = {}
+        self.gangs: dict[str, Gang] = {}
+        self.pods: dict[str, Member] = {}
+        self.down_until = -inf
+
+    def add(self, event: ev.Event) -> None:  # noqa: C901, PLR0912  a line for each kind
+        match event:
+            case ev.QueueSet():
+                self.queues[event.name] = event
+            case ev.NodeSet():
+                self.nodes[event.name] = event
+                for gang in self.gangs.values() if event.is_cordoned or not event.gpus else ():
+                    gang.lost_room |= bool(gang.needs.later and gang.running and gang.reached is None)
+            case ev.Submitted():
+                self.workloads[event.workload] = event
+            case ev.Needs():
+                gang = self._gang(event.gang)
+                gang.edit, gang.needs = (self.now, gang.needs, list(gang.members)), event
+            case ev.Created():
+                gang = self._gang(event.gang)
+                gang.workload = self.workloads[event.workload]
+                self.pods[event.pod] = Member(event, gang)
+                gang.members.append(self.pods[event.pod])
+            case ev.Bound():
+                pod = self.pods[event.pod]
+                pod.node, pod.devices, pod.bound_at = event.node, event.devices, self.now
+            case ev.Nominated():
+                self.pods[event.pod].is_nominated = bool(event.node)
+            case ev.Evicted() | ev.Deleted():
+                self._leave(self.pods[event.pod])
+            case ev.Gone():
+                pod = self.pods.pop(event.pod)
+                self._leave(pod)
+                pod.gang.members.remove(pod)
+            case ev.BacksOff():
+                self._gang(event.gang).waits_until = event.until
+            case ev.Down():
+                self.down_until = event.until
+        if isinstance(event, ev.Bound | ev.Needs):
+            self._note_whole(self.pods[event.pod].gang if isinstance(event, ev.Bound) else self.gangs[event.gang])
+
+    def path(self, queue: str) -> list[ev.QueueSet]:
+        """Return the queue and its ancestors."""
+        found = self.queues.get(queue)
+        return [found, *self.path(found.parent)] if found else []
+
+    def below(self, queue: ev.QueueSet, pods) -> list[Member]:
+        return [one for one in pods if queue in self.path(one.gang.workload.queue)]
+
+    def used(self, queue: ev.QueueSet) -> int:
+        return gpus(self.below(queue, (one for one in self.pods.values() if one.runs)))
+
+    def charged(self, queue: ev.QueueSet) -> int:
+        """Return what the queue uses, and what it is promised."""
+        promised = (one for one in self.pods.values() if one.is_nominated and not one.node)
+        return self.used(queue) + gpus(self.below(queue, promised))
+
+    def is_within_quota(self, workload: ev.Submitted, more: int = 0) -> bool:
+        return all(self.charged(one) + more <= one.quota for one in self.path(workload.queue))
+
+    def is_preemptible(self, workload: ev.Submitted) -> bool:
+        return not workload.is_system and (not self.queues or workload.priority < NON_PREEMPTIBLE)
+
+    def outranks(self, one: ev.Submitted, other: ev.Submitted) -> bool:
+        """Whether the one may preempt the other, whatever their queues hold."""
+        is_allowed = one.is_system or (one.queue == other.queue and self.is_preemptible(other))
+        return is_allowed and one.priority > other.priority
+
+    def taken(self, node: str) -> int:
+        return gpus(one for one in self.pods.values() if one.node == node)
+
+    def _gang(self, name: str) -> Gang:
+        return self.gangs.setdefault(name, Gang(name, ev.Needs(name, {"": 1})))
+
+    def _note_whole(self, gang: Gang) -> None:
+        if (pods := gang.running) and has(pods, gang.needs.minimum):
+            gang.reached, gang.lost_room = dict(gang.needs.minimum), False
+            if not halves(pods):
+                gang.lost_at = inf
+        elif pods and gang.reached is None and gang.edit is not None:
+            time, needs, members = gang.edit
+            if (
+                self.now <= max(time, self.down_until) + EDIT_SECONDS
+                and {*pods} <= {*members}
+                and has(pods, needs.minimum)
+            ):
+                gang.reached = dict(needs.minimum)
+
+    def _leave(self, pod: Member) -> None:
+        ran, pod.is_leaving, gang = pod.runs, True, pod.gang
+        if not (pods := gang.running):
+            gang.reached, gang.lost_at, gang.lost_room = None, inf, False
+        elif ran and (halves(pods) or not has(pods, gang.needs.minimum)):
+            gang.lost_at = min(gang.lost_at, self.now)
+        elif ran:
+            gang.lost_at = inf

@@ -1,0 +1,156 @@
+"""The plain history: what someone who watches the cluster would write down. Amounts are GPUs, times are seconds."""
+
+from collections.abc import Mapping
+from math import inf
+from typing import NamedTuple
+
+STALE, MOVED = "Stale", "Consolidate"
+
+
+class QueueSet(NamedTuple):
+    """A min-runtime of None is the parent's."""
+
+    name: str
+    quota: int
+    limit: float = inf
+    parent: str = ""
+    weight: int = 1
+    preempt_after: int | None = None
+    reclaim_after: int | None = None
+
+
+class NodeSet(NamedTuple):
+    """A node that is lost has no GPUs."""
+
+    name: str
+    gpus: int
+    has_dra: bool = False
+    is_cordoned: bool = False
+    rack: int = 0
+
+
+class Submitted(NamedTuple):
+    """`budget` is the `minAvailable` of a PodDisruptionBudget over its pods. With `needs_dra` they have claims."""
+
+    workload: str
+    queue: str = ""
+    priority: int = 0
+    is_system: bool = False
+    budget: int = 0
+    needs_dra: bool = False
+    in_one_rack: bool = False
+    is_lws: bool = False
+    """An LWS in one rack is exclusive: the rack has no pod of another replica, of any LWS."""
+
+
+class Needs(NamedTuple):
+    """A gang is of no use without so many pods of each part.
+
+    `later` has the parts that are created only once the others run, each with the GPUs of one of its pods.
+    """
+
+    gang: str
+    minimum: Mapping[str, int]
+    later: Mapping[str, int] = {}
+
+
+class Created(NamedTuple):
+    """The `hosts` pods of a `replica` are of use only together. A gang without `Needs` needs one pod."""
+
+    pod: str
+    workload: str
+    gang: str
+    gpus: int
+    part: str = ""
+    replica: str = ""
+    hosts: int = 1
+
+
+class Bound(NamedTuple):
+    pod: str
+    node: str
+    devices: tuple[str, ...] = ()
+
+
+class Nominated(NamedTuple):
+    """The pod is promised a node, and charged to its queue. Without a node, the promise has ended."""
+
+    pod: str
+    node: str = ""
+
+
+class Evicted(NamedTuple):
+    pod: str
+    reason: str
+    preemptor: str = ""
+
+
+class Deleted(NamedTuple):
+    """The pod begins to terminate, and the scheduler did not ask for that."""
+
+    pod: str
+
+
+class Gone(NamedTuple):
+    """The pod has finished or is removed, and holds nothing any more."""
+
+    pod: str
+
+
+class BacksOff(NamedTuple):
+    """The gang's owner creates no pod before this time."""
+
+    gang: str
+    until: float
+
+
+class Ended(NamedTuple):
+    """The workload creates no pod any more."""
+
+    workload: str
+    has_failed: bool = False
+
+
+class Acted(NamedTuple):
+    """Something from outside: a user, a failure or a restart. The events that it causes follow."""
+
+    verb: str
+    target: str = ""
+
+
+class Stopped(NamedTuple):
+    """The end of the history."""
+
+    is_at_rest: bool = True
+
+
+class Down(NamedTuple):
+    """No scheduler runs before this time."""
+
+    until: float
+
+
+Event = (
+    QueueSet
+    | NodeSet
+    | Submitted
+    | Needs
+    | Created
+    | Bound
+    | Nominated
+    | Evicted
+    | Deleted
+    | Gone
+    | BacksOff
+    | Ended
+    | Acted
+    | Down
+    | Stopped
+)
+History = list[tuple[float, Event]]
+
+
+class Violation(NamedTuple):
+    invariant: str
+    time: float
+    text: str

@@ -1,0 +1,86 @@
+"""Reads a history once, and says which invariants it breaks."""
+
+from collections import Counter
+from collections.abc import Iterator
+from itertools import groupby
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books, Gang
+from dra_histories.checker.places import Places
+from dra_histories.checker.rights import Evictions
+from dra_histories.checker.room import bind_faults, idle_faults
+
+INVARIANTS = {
+    "right": "every eviction has a right",
+    "part": "no gang starts, is left or stays in part",
+    "rest": "a cluster without arrivals comes to rest",
+    "quota": "a workload within its quota is evicted only for a higher priority of its queue, or a system pod",
+    "moved": "a workload is moved only if it survives that",
+    "place": "a gang within its quota keeps its place when a pod fails",
+    "start": "a gang that has room starts",
+    "limit": "no queue exceeds its limit",
+    "device": "no device is given out twice",
+}
+PART_SECONDS = 300.0
+"""So long a gang may run in part: for a pod to terminate, the grace period, and victims to make room."""
+MOST_EVICTIONS = 3
+"""So often a pod's place in a gang may be given and taken again while nothing comes from outside."""
+
+
+def violations(history: ev.History) -> list[ev.Violation]:
+    """Return the first violation of each invariant, in the order of time."""
+    reader, found = _Reader(), {}
+    for (time, kind), run in groupby(history, key=lambda entry: (entry[0], type(entry[1]))):
+        for invariant, text in reader.read(time, kind, [event for _, event in run]):
+            found.setdefault(invariant, ev.Violation(invariant, time, text))
+    return list(found.values())
+
+
+class _Reader:
+    def __init__(self) -> None:
+        self._books = Books()
+        self._places = Places(self._books)
+        self._acted_at = self._disturbed_at = 0.0
+        self._in_part: dict[Gang, float] = {}
+        self._returns = Counter[str]()
+
+    def read(self, time: float, kind: type, events: list) -> Iterator[tuple[str, str]]:
+        """Take in the events of one kind and moment: a gang is bound, or evicted, by several."""
+        books = self._books
+        books.now = time
+        yield from self._overdue()
+        if kind is ev.Evicted:
+            yield from Evictions(books, events, self._disturbed_at).faults()
+            yield from self._places.evicting(events)
+            yield from self._repeated(events)
+            self._disturbed_at = time
+        for event in events:
+            yield from self._places.see(event)
+            books.add(event)
+        if kind is ev.Bound:
+            bound = [books.pods[one.pod] for one in events]
+            yield from bind_faults(books, bound)
+            self._places.bound([one.gang for one in bound])
+        elif kind is ev.Acted:
+            self._acted_at = self._disturbed_at = time
+            self._returns.clear()
+        elif kind is ev.Stopped:
+            yield from idle_faults(books) if events[0].is_at_rest else [("rest", "the cluster is still changing")]
+        gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
+        self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
+
+    def _overdue(self) -> Iterator[tuple[str, str]]:
+        books = self._books
+        for gang, since in self._in_part.items():
+            # A budget may forbid to evict the rest.
+            is_spared = gang.workload.budget or gang.lost_room
+            if not is_spared and books.now > max(since, gang.waits_until, books.down_until) + PART_SECONDS:
+                yield "part", f"{gang.name} has run in part since {since:g}s"
+
+    def _repeated(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
+        pods = [self._books.pods[one.pod] for one in evicted]
+        for name in dict.fromkeys(one.made.workload for one in pods if one.bound_at > self._acted_at):
+            self._returns[name] += 1
+            size = len({one.gang for one in self._books.pods.values() if one.made.workload == name})
+            if self._returns[name] > MOST_EVICTIONS * size:
+                yield "rest", f"{name} is started and evicted {self._returns[name]} times while nothing else happens"

@@ -1,0 +1,112 @@
+"""Follows whole workloads within their quota that were moved, or of which a pod failed: they must run again."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books, Gang, gpus
+
+POD_FAILURES = frozenset({"crash", "delete"})
+HARMLESS = frozenset({"submit", "restart", "finish", "cancel", "uncordon", "repair"})
+"""What comes from outside, and takes nobody's place away."""
+
+
+class Debt(NamedTuple):
+    """So many pods with so many GPUs are to run again."""
+
+    is_moved: bool
+    pods: int
+    gpus: int
+    is_unseen: bool
+    """Whether it arose while no scheduler was running."""
+
+
+class Places:
+    """Is shown each event before the books are."""
+
+    def __init__(self, books: Books) -> None:
+        self._books = books
+        self._debts: dict[tuple[str, str], Debt] = {}
+        self._moved: set[str] = set()
+        """The workloads that were moved, and that nothing else has harmed since."""
+
+    def evicting(self, evicted: list[ev.Evicted]) -> Iterator[tuple[str, str]]:
+        books = self._books
+        for one in evicted:
+            gang = books.pods[one.pod].gang
+            name = gang.workload.workload
+            if one.reason == ev.MOVED:
+                self._moved.add(name)
+                self._owe(gang, is_moved=True)
+            elif one.reason == ev.STALE and (debt := self._debts.pop(self._key(gang), None)):
+                yield _lost(self._key(gang), debt)
+            else:
+                self._forgive(name)
+
+    def see(self, event: ev.Event) -> Iterator[tuple[str, str]]:
+        match event:
+            case ev.Acted(verb, pod) if verb in POD_FAILURES:
+                gang = self._books.pods[pod].gang
+                self._forgive(gang.workload.workload)
+                is_open = not any(self._books.nodes[one.node].is_cordoned for one in gang.running)
+                if is_open and gang.is_whole and len(gang.running) == sum(gang.needs.minimum.values()) > 1:
+                    self._owe(gang, is_moved=False)
+            case ev.Acted(verb) if verb not in HARMLESS:
+                self._debts.clear()
+                self._moved.clear()
+            case ev.Ended(workload, has_failed):
+                if has_failed and workload in self._moved:
+                    yield "moved", f"{workload} does not survive its move"
+                self._forgive(workload)
+            case ev.Needs(gang):
+                # A workload that starts over from its first stage has other pods.
+                self._debts = {key: one for key, one in self._debts.items() if key[1] != gang}
+            case ev.Gone(pod) if self._is_down:
+                self._forget_unseen(self._key(self._books.pods[pod].gang))
+            case ev.Stopped(is_at_rest=True):
+                yield from (_lost(key, debt) for key, debt in self._debts.items())
+
+    def bound(self, gangs: list[Gang]) -> None:
+        """Settle the debts that these binds have paid, or have a right to leave unpaid."""
+        books = self._books
+        for key, debt in list(self._debts.items()):
+            workload = books.workloads[key[0]]
+            pods = self._running(key)
+            if len(pods) >= debt.pods:
+                del self._debts[key]
+                self._moved.discard(key[0])
+            elif not books.is_within_quota(workload, debt.gpus - gpus(pods)) or any(
+                books.outranks(one.workload, workload) for one in gangs
+            ):
+                del self._debts[key]
+
+    @property
+    def _is_down(self) -> bool:
+        return self._books.now <= self._books.down_until
+
+    def _forget_unseen(self, key: tuple[str, str]) -> None:
+        """Forgive the place of a gang that ends as a whole between two schedulers: no object shows where it was."""
+        if key in self._debts and self._debts[key].is_unseen and not self._running(key):
+            del self._debts[key]
+
+    def _key(self, gang: Gang) -> tuple[str, str]:
+        """Return workload and gang. The pods of a Deployment come back under new names, so they count together."""
+        return gang.workload.workload, "" if gang.name in self._books.pods else gang.name
+
+    def _running(self, key: tuple[str, str]) -> list:
+        return [one for one in self._books.pods.values() if one.runs and self._key(one.gang) == key]
+
+    def _owe(self, gang: Gang, *, is_moved: bool) -> None:
+        if gang.is_whole and self._books.is_within_quota(gang.workload):
+            pods = self._running(self._key(gang))
+            self._debts.setdefault(self._key(gang), Debt(is_moved, len(pods), gpus(pods), self._is_down))
+
+    def _forgive(self, workload: str) -> None:
+        self._moved.discard(workload)
+        self._debts = {key: one for key, one in self._debts.items() if key[0] != workload}
+
+
+def _lost(key: tuple[str, str], debt: Debt) -> tuple[str, str]:
+    if debt.is_moved:
+        return "moved", f"{key[1] or key[0]} was moved within its quota, and does not get its {debt.pods} pods back"
+    return "place", f"{key[1]} was whole and within its quota when a pod failed, and has lost its place"

@@ -1,0 +1,107 @@
+"""Judges the evictions of one moment, against the cluster as it was before them."""
+
+from collections import Counter
+from collections.abc import Iterator
+from math import inf
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+
+GRACE_SECONDS = 60.0
+ROUNDING = 1.0
+"""Objects have their times in whole seconds."""
+
+
+class Evictions:
+    """`disturbed_at` is the last time that something came from outside, or was evicted."""
+
+    def __init__(self, books: Books, evicted: list[ev.Evicted], disturbed_at: float) -> None:
+        self._books, self._disturbed_at = books, disturbed_at
+        self._victims = {books.pods[one.pod]: one for one in evicted}
+
+    def faults(self) -> Iterator[tuple[str, str]]:
+        """Yield the invariants that are broken, each with a sentence."""
+        for pod, eviction in self._victims.items():
+            found = self._stale(pod) if eviction.reason == ev.STALE else self._for_job(pod, eviction)
+            yield from ((invariant, f"{eviction.pod} is evicted ({eviction.reason}) {why}") for invariant, why in found)
+        for gang in dict.fromkeys(pod.gang for pod in self._victims):
+            left = self._left(gang)
+            if (left and gang.is_whole and not has(left, gang.floor)) or {*halves(left)} - {*halves(gang.running)}:
+                yield "part", f"the evictions leave a part of {gang.name} running"
+        for workload in dict.fromkeys(pod.gang.workload for pod in self._victims):
+            pods = [one for one in self._books.pods.values() if one.runs and one.gang.workload == workload]
+            if sum(one not in self._victims for one in pods) < workload.budget:
+                yield "right", f"the evictions break the budget of {workload.workload}"
+
+    def _left(self, gang: Gang) -> list[Member]:
+        return [one for one in gang.running if one not in self._victims]
+
+    def _stale(self, pod: Member) -> Iterator[tuple[str, str]]:
+        gang, now = pod.gang, self._books.now
+        since = gang.lost_at
+        if gang.reached is None:
+            # A leader whose group has lost its room must go, too.
+            began = min(one.bound_at for one in gang.running)
+            since = began if self._disturbed_at >= began else since
+        if has(gang.running, gang.needs.minimum) and pod not in halves(gang.running):
+            yield "right", "though its gang has its minimum"
+        elif since == inf:
+            yield "right", "though its gang has lost no member"
+        elif now + ROUNDING < since + GRACE_SECONDS:
+            yield "right", "within the grace period of its gang"
+        elif now < gang.waits_until:
+            yield "right", "while its owner backs off"
+
+    def _for_job(self, pod: Member, eviction: ev.Evicted) -> Iterator[tuple[str, str]]:
+        books, victim = self._books, pod.gang.workload
+        preemptor = books.pods[eviction.preemptor]
+        job = preemptor.gang.workload
+        if preemptor.gang is pod.gang:
+            yield "right", "for its own gang"
+        elif not job.is_system and not books.is_preemptible(victim):
+            yield "right", "though it is not preemptible"
+        elif eviction.reason == ev.MOVED:
+            if victim.priority > job.priority:
+                yield "right", f"for {eviction.preemptor}, whose priority is lower"
+        elif job.is_system or job.queue == victim.queue:
+            if not books.outranks(job, victim):
+                yield "right", f"for {eviction.preemptor}, whose priority is not higher"
+        else:
+            yield from self._reclaimed(pod, preemptor)
+        if not job.is_system and self._is_too_young(pod.gang, job):
+            yield "right", "within the min-runtime of its queue"
+
+    def _reclaimed(self, pod: Member, preemptor: Member) -> Iterator[tuple[str, str]]:
+        books = self._books
+        path = books.path(pod.gang.workload.queue)
+        side = self._side(pod.gang.workload, preemptor.gang.workload)
+        # A gang that is not whole is also charged for the places that it holds, which no event shows.
+        for queue in dict.fromkeys([side[0], path[0]]) if pod.gang.is_whole else ():
+            # Only the last victim may take its queue below the quota.
+            lost = Counter[Gang]()
+            for one in books.below(queue, self._victims):
+                lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
+            if books.charged(queue) - lost.total() + max(lost.values()) <= queue.quota:
+                yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
+        for queue in books.path(preemptor.gang.workload.queue):
+            if books.used(queue) - gpus(books.below(queue, self._victims)) + preemptor.made.gpus > queue.limit:
+                yield "right", f"for {preemptor.made.pod}, which is over the limit of queue {queue.name}"
+
+    def _is_reclaimed(self, pod: Member) -> bool:
+        eviction = self._victims[pod]
+        if eviction.reason in {ev.STALE, ev.MOVED}:
+            return False
+        return not self._books.outranks(self._books.pods[eviction.preemptor].gang.workload, pod.gang.workload)
+
+    def _side(self, victim: ev.Submitted, job: ev.Submitted) -> list[ev.QueueSet]:
+        """Return the victim's path in the tree, from where it parts from the job's upwards."""
+        path, other = self._books.path(victim.queue), self._books.path(job.queue)
+        return path[max(sum(one not in other for one in path) - 1, 0) :]
+
+    def _is_too_young(self, gang: Gang, job: ev.Submitted) -> bool:
+        is_own = job.queue == gang.workload.queue
+        terms = (one.preempt_after if is_own else one.reclaim_after for one in self._side(gang.workload, job))
+        seconds = next((one for one in terms if one is not None), 0)
+        if not gang.is_whole or ((left := self._left(gang)) and has(left, gang.floor)):
+            return False
+        return self._books.now + ROUNDING < min(one.bound_at for one in gang.running) + seconds

@@ -1,0 +1,77 @@
+"""Judges binds against nodes, devices, limits and minimums, and finds gangs that wait beside room that is theirs."""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
+
+
+def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
+    """Yield what is wrong with the binds of one moment, which are in the books."""
+    users = Counter((one.node, device) for one in books.pods.values() for device in one.devices)
+    for pod in bound:
+        name, node, workload = pod.made.pod, books.nodes[pod.node], pod.gang.workload
+        if books.taken(pod.node) > node.gpus or any(users[pod.node, one] > 1 for one in pod.devices):
+            yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
+        if len(pod.devices) != pod.made.gpus * node.has_dra:
+            yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
+        if pod.made.gpus and (over := next((q for q in books.path(workload.queue) if books.used(q) > q.limit), None)):
+            yield "limit", f"{name} takes queue {over.name} over its limit"
+    for gang in dict.fromkeys(one.gang for one in bound):
+        pods = gang.running
+        begun = {one.made.part for one in bound if one.gang is gang}
+        due = {part: count for part, count in gang.floor.items() if part in begun or part not in gang.needs.later}
+        if not has(pods, due) or {*halves(pods)} & {*bound}:
+            yield "part", f"{gang.name} is bound in part"
+        if gang.workload.in_one_rack and len({books.nodes[one.node].rack for one in pods}) > 1:
+            yield "part", f"{gang.name} is split over racks"
+
+
+def idle_faults(books: Books) -> Iterator[tuple[str, str]]:
+    """Yield the gangs that do not run at rest, though free GPUs and their queues would let them."""
+    for gang in books.gangs.values():
+        if not gang.running and (sizes := _sizes(gang)) and _fits(books, gang, sizes) and _may(books, gang, sum(sizes)):
+            yield "start", f"{gang.name} stays pending, though it has room"
+
+
+def _sizes(gang: Gang) -> list[int]:
+    """Return the GPUs of each pod of the minimum; nothing if the pods that are to exist do not."""
+    pending = [one for one in gang.members if not one.is_leaving]
+    sizes = []
+    for part, count in gang.needs.minimum.items():
+        found = [one.made.gpus for one in pending if one.made.part == part]
+        found += [gang.needs.later[part]] * count if part in gang.needs.later else []
+        if len(found) < count:
+            return []
+        sizes += found[:count]
+    return sizes if pending else []
+
+
+def _fits(books: Books, gang: Gang, sizes: list[int]) -> bool:
+    nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned]
+    nodes = [one for one in nodes if one.has_dra or not gang.workload.needs_dra]
+    rivals = [one for one in books.pods.values() if one.node and one.gang.workload.is_lws and gang.workload.is_lws]
+    closed = {
+        books.nodes[one.node].rack for one in rivals if one.gang.workload.in_one_rack or gang.workload.in_one_rack
+    }
+    nodes = [one for one in nodes if one.rack not in closed]
+    racks = {one.rack for one in nodes}
+    domains = [[one for one in nodes if one.rack == rack] for rack in racks] if gang.workload.in_one_rack else [nodes]
+    return any(_packs(sizes, [one.gpus - books.taken(one.name) for one in domain]) for domain in domains)
+
+
+def _packs(sizes: list[int], free: list[int]) -> bool:
+    for size in sorted(sizes, reverse=True):
+        if not free or max(free) < size:
+            return False
+        free[free.index(max(free))] -= size
+    return True
+
+
+def _may(books: Books, gang: Gang, amount: int) -> bool:
+    safe = [one for one in books.pods.values() if one.runs and not books.is_preemptible(one.gang.workload)]
+    return all(
+        books.used(queue) + amount <= queue.limit
+        and (books.is_preemptible(gang.workload) or gpus(books.below(queue, safe)) + amount <= queue.quota)
+        for queue in books.path(gang.workload.queue)
+    )

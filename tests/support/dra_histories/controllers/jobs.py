@@ -1,0 +1,133 @@
+"""Indexed Jobs, after `pkg/controller/job` of Kubernetes 1.37, alone and as gangs."""
+
+from dra_histories.checker import events as ev
+from dra_histories.controllers.workload import Workload
+from dra_histories.manifests import RACK
+from dra_histories.world import LivePod
+
+FIRST_BACKOFF, LONGEST_BACKOFF = 10, 600
+IGNORE_DISRUPTIONS = {
+    "rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget", "status": "True"}]}]
+}
+INDEX = "batch.kubernetes.io/job-completion-index"
+
+
+def job_spec(workload: Workload, size: int, template: dict) -> dict:
+    wish = workload.wish
+    spec = {"parallelism": size, "completions": size, "completionMode": "Indexed", "backoffLimit": wish.retries}
+    spec |= {"podReplacementPolicy": "Failed" if wish.ignores_disruptions else "TerminatingOrFailed"}
+    return (
+        spec | {"template": template} | ({"podFailurePolicy": IGNORE_DISRUPTIONS} if wish.ignores_disruptions else {})
+    )
+
+
+class Job:
+    """One Job of a workload. `state` is empty, Complete or Failed."""
+
+    def __init__(self, workload: Workload, name: str, part: str, gpus: int) -> None:
+        self._workload, self._world, self.name, self._part, self._gpus = workload, workload.world, name, part, gpus
+        self.pods: list[LivePod] = []
+        """Those that are not counted as failed."""
+        self.finished: list[LivePod] = []
+        self.raw: dict = {}
+        self.state = ""
+        self._failed = self._in_a_row = 0
+        self._waits_until = 0.0
+
+    @property
+    def is_ready(self) -> bool:
+        return not self.state and sum(one.is_ready for one in self.pods) >= self.raw["spec"]["parallelism"]
+
+    def sync(self, spec: dict, owner: dict | None = None, metadata: dict | None = None) -> None:
+        size = spec["parallelism"]
+        if not self.state:
+            self._count_failures(spec)
+            if self._failed > spec["backoffLimit"]:
+                self.state = "Failed"
+            elif sum(one.phase == "Succeeded" for one in self.pods) >= size:
+                self.state = "Complete"
+        for pod in [one for one in self.pods if self.state == "Failed" or one.index >= size]:
+            # The controller takes its finalizer off first, so these do not count as failed.
+            self.pods.remove(pod)
+            self._world.delete(pod)
+        is_waiting = self.state or self._world.now < self._waits_until
+        missing = [] if is_waiting else sorted({*range(size)} - {one.index for one in self.pods})
+        status = {
+            "active": sum(one.is_active for one in self.pods) + len(missing),
+            "ready": sum(one.is_ready for one in self.pods),
+            "succeeded": sum(one.phase == "Succeeded" for one in self.pods),
+            "failed": self._failed,
+            "conditions": [{"type": self.state, "status": "True"}] if self.state else [],
+        }
+        self.raw = self._workload.save("batch/v1", "Job", self.name, owner, metadata, spec=spec, status=status)
+        for index in missing:
+            self._create(index, spec["template"])
+
+    def succeed(self) -> None:
+        if self.is_ready:
+            for pod in self.pods:
+                self._world.end(pod, "Succeeded", stays=True)
+            self.finished += self.pods
+
+    def crash(self, pod: LivePod) -> None:
+        if pod in self.pods:
+            self._world.end(pod, "Failed", stays=True)
+            self.finished.append(pod)
+
+    def collect(self) -> None:
+        """Remove the pods that have finished, as the garbage collector does."""
+        while self.finished:
+            self._world.collect(self.finished.pop())
+
+    def _count_failures(self, spec: dict) -> None:
+        is_patient = spec["podReplacementPolicy"] == "Failed"
+        failed = [one for one in self.pods if one.phase == "Failed" or not (is_patient or one.phase or one.is_active)]
+        if not failed:
+            return
+        self.pods = [one for one in self.pods if one not in failed]
+        self._failed += sum(not (one.is_disrupted and "podFailurePolicy" in spec) for one in failed)
+        # Failures that the policy ignores lengthen the back-off all the same.
+        self._in_a_row += len(failed)
+        pause = min(FIRST_BACKOFF * 2 ** (self._in_a_row - 1), LONGEST_BACKOFF)
+        self._waits_until = self._world.now + pause
+        self._world.note(ev.BacksOff(self._workload.name, self._waits_until))
+        self._world.after(pause + 0.001, self._workload.wake)
+
+    def _create(self, index: int, template: dict) -> None:
+        workload, meta = self._workload, template["metadata"]
+        own = {INDEX: str(index)}
+        labels = meta["labels"] | own | {"batch.kubernetes.io/job-name": self.name}
+        template = template | {"metadata": {"labels": labels, "annotations": meta["annotations"] | own}}
+        name = f"{self.name}-{index}-{next(workload.serial)}"
+        made = ev.Created(name, workload.name, workload.name, self._gpus, self._part)
+        self.pods.append(workload.create(made, template, self.raw, index)[0])
+
+
+class BatchJob(Workload):
+    """A plain Job, or a gang by annotation or by a PodGroup of the user's."""
+
+    def __init__(self, world, wish) -> None:
+        super().__init__(world, wish)
+        self._job = Job(self, self.name, "", wish.gpus)
+
+    def sync(self) -> None:
+        wish, annotations, metadata = self.wish, {}, {}
+        if wish.kind == "Gang":
+            minimum = wish.size - wish.surplus
+            self.needs(self.name, {"": minimum})
+            if wish.has_pod_group:
+                spec = {"minMember": minimum, "queue": wish.queue, "priorityClassName": wish.priority}
+                spec |= {"topologyConstraint": {"requiredTopologyLevel": RACK}} if wish.in_one_rack else {}
+                self.save("scheduling.run.ai/v2alpha2", "PodGroup", self.name, spec=spec)
+                annotations = {"pod-group-name": self.name}
+            else:
+                metadata = {"annotations": {"kai.scheduler/batch-min-member": str(minimum)}}
+        self._job.sync(job_spec(self, wish.size, self.template(wish.gpus, "Never", {}, annotations)), None, metadata)
+        if self._job.state:
+            self.end(has_failed=self._job.state == "Failed")
+
+    def crash(self, pod: LivePod) -> None:
+        self._job.crash(pod)
+
+    def finish(self) -> None:
+        self._job.succeed()

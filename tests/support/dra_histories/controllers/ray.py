@@ -1,0 +1,43 @@
+"""KubeRay 1.8: a head and one group of workers, whose replicas may have several hosts."""
+
+from dra_histories.checker import events as ev
+from dra_histories.controllers.workload import Workload
+
+
+class RayCluster(Workload):
+    """A pod counts until it is gone. A replica that has lost a host is deleted, and one with a new name is created."""
+
+    def sync(self) -> None:
+        wish = self.wish
+        least = wish.size - wish.surplus
+        self.needs(self.name, {"head": 1, "worker": least * wish.copies})
+        group = {"groupName": "gpu", "replicas": wish.size, "minReplicas": least, "maxReplicas": 10}
+        group |= {"numOfHosts": wish.copies, "template": self.template(wish.gpus)}
+        spec = {"headGroupSpec": {"template": self.template(wish.head_gpus)}, "workerGroupSpecs": [group]}
+        owner = self.save("ray.io/v1", "RayCluster", self.name, spec=spec | {"enableInTreeAutoscaling": not least})
+        if all(one.made.part != "head" for one in self.pods):
+            labels = {"ray.io/cluster": self.name, "ray.io/group": "headgroup", "ray.io/node-type": "head"}
+            made = ev.Created(f"{self.name}-head-{next(self.serial)}", self.name, self.name, wish.head_gpus, "head")
+            self.create(made, self.template(wish.head_gpus, labels=labels), owner)
+        replicas: dict[str, list] = {}
+        for pod in self.pods:
+            if pod.made.part == "worker":
+                replicas.setdefault(pod.made.replica, []).append(pod)
+        broken = [pods for pods in replicas.values() if len(pods) < wish.copies]
+        for pods in broken or list(replicas.values())[wish.size :]:
+            for pod in pods:
+                self.world.delete(pod)
+        free = sorted({*range(wish.size)} - {pods[0].index for pods in replicas.values()})
+        for index in () if broken else free[: max(wish.size - len(replicas), 0)]:
+            self._create_replica(index, owner)
+
+    def _create_replica(self, index: int, owner: dict) -> None:
+        wish, replica = self.wish, f"gpu-{next(self.serial)}"
+        for host in range(wish.copies):
+            labels = {"ray.io/cluster": self.name, "ray.io/group": "gpu", "ray.io/node-type": "worker"}
+            labels["ray.io/worker-group-replica-index"] = str(index)
+            if wish.copies > 1:
+                labels |= {"ray.io/worker-group-replica-name": replica, "ray.io/replica-host-index": str(host)}
+            name = f"{self.name}-{replica}-{host}"
+            made = ev.Created(name, self.name, self.name, wish.gpus, "worker", replica, wish.copies)
+            self.create(made, self.template(wish.gpus, labels=labels), owner, index)

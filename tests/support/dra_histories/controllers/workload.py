@@ -1,0 +1,111 @@
+"""What all controllers share: the pod template, the budget, and a sync that follows each change of a pod."""
+
+from itertools import count
+from math import inf
+
+from dra_histories.checker import events as ev
+from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest
+from dra_histories.plans import Wish
+from dra_histories.world import LivePod, World, reference
+from dra_scheduling.model.ids import ObjectKey
+
+
+class Workload:
+    """A kind implements `sync`, which brings its objects and pods up to `wish`."""
+
+    def __init__(self, world: World, wish: Wish) -> None:
+        self.world, self.wish, self.name = world, wish, wish.name
+        self.namespace = "kube-system" if wish.kind == "System" else NAMESPACE
+        self.has_ended = self._is_due = False
+        self.serial, self.finished_at = count(), -inf
+        self._needs: dict[str, ev.Needs] = {}
+        self.is_exclusive = wish.in_one_rack and wish.kind == "LWS"
+        terms = wish.queue, VALUES[wish.priority], wish.kind == "System", wish.budget
+        world.note(ev.Submitted(self.name, *terms, wish.has_claims, wish.in_one_rack, wish.kind == "LWS"))
+        for gpus in sorted({wish.gpus, wish.head_gpus} - {0}) if wish.has_claims else ():
+            self.save(RESOURCES, "ResourceClaimTemplate", f"{self.name}-{gpus}", spec={"spec": claim_spec(gpus)})
+
+    @property
+    def pods(self) -> list[LivePod]:
+        """Its pods that have not finished, the oldest first."""
+        return [one for one in self.world.pods.values() if one.owner is self]
+
+    def sync(self) -> None:
+        raise NotImplementedError
+
+    def scale(self, size: int) -> None:
+        self.wish = self.wish._replace(size=size, surplus=min(self.wish.surplus, size - 1))
+
+    def crash(self, pod: LivePod) -> None:
+        """Let the pod's container fail."""
+        self.world.end(pod, "Failed")
+
+    def finish(self) -> None:
+        """Let the work be done, if it is of a kind that ends and has begun."""
+
+    def end(self, *, has_failed: bool = False) -> None:
+        self.has_ended = True
+        self.world.note(ev.Ended(self.name, has_failed))
+        for pod in self.pods:
+            self.world.delete(pod)
+
+    def wake(self) -> None:
+        if self.wish.budget:
+            # The Eviction API itself would break a budget whose status lags.
+            self.world.after(0, self._sync_budget)
+        if not self._is_due:
+            self._is_due = True
+            self.world.after(self.wish.lag, self._run)
+
+    def needs(self, gang: str, minimum: dict[str, int], later: dict[str, int] | None = None) -> None:
+        """Tell the history what a gang is of no use without. This is the model's own knowledge, not the grouper's."""
+        needs = ev.Needs(gang, minimum, later or {})
+        if self._needs.get(gang) != needs:
+            self._needs[gang] = needs
+            self.world.note(needs)
+
+    def save(self, api_version: str, kind: str, name: str, owner=None, metadata=None, **fields) -> dict:
+        meta = {"namespace": self.namespace, **(metadata or {})}
+        if owner is not None:
+            meta["ownerReferences"] = [reference(owner)]
+        elif self.wish.queue:
+            meta["labels"] = {"kai.scheduler/queue": self.wish.queue}
+        if owner is None and self.wish.in_one_rack and not self.is_exclusive:
+            meta["annotations"] = meta.get("annotations", {}) | {"kai.scheduler/topology-required-placement": RACK}
+        return self.world.save(manifest(api_version, kind, name, meta, **fields))
+
+    def template(self, gpus: int, restart_policy: str = "Always", labels=None, annotations=None) -> dict:
+        wish, limits = self.wish, {"cpu": "100m"}
+        spec = {
+            "schedulerName": "dra-scheduler",
+            "priorityClassName": wish.priority,
+            "restartPolicy": restart_policy,
+            "terminationGracePeriodSeconds": wish.linger + 10,
+            "containers": [{"name": "main", "image": "app", "resources": {"limits": limits, "requests": limits}}],
+        }
+        if gpus and wish.has_claims:
+            spec["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": f"{self.name}-{gpus}"}]
+        elif gpus:
+            limits[GPU] = str(gpus)
+        meta = {"labels": {"app": self.name, **(labels or {})}, "annotations": annotations or {}}
+        return {"metadata": meta, "spec": spec}
+
+    def create(self, made: ev.Created, template: dict, owner: dict | None, index: int = 0) -> tuple[LivePod, dict]:
+        meta = {**template["metadata"], "namespace": self.namespace}
+        meta["ownerReferences"] = [reference(owner)] if owner else []
+        spec = {**template["spec"], "priority": VALUES[self.wish.priority]}
+        pod = LivePod(made, self, ObjectKey(self.namespace, made.pod), index)
+        return pod, self.world.create(pod, manifest("v1", "Pod", made.pod, meta, spec=spec))
+
+    def _run(self) -> None:
+        self._is_due = False
+        if not self.has_ended:
+            self.sync()
+
+    def _sync_budget(self) -> None:
+        wanted = self.wish.budget
+        healthy = sum(one.is_ready for one in self.pods)
+        spec = {"minAvailable": wanted, "selector": {"matchLabels": {"app": self.name}}}
+        status = {"currentHealthy": healthy, "desiredHealthy": wanted, "expectedPods": len(self.pods)}
+        status |= {"disruptionsAllowed": max(healthy - wanted, 0), "observedGeneration": 1}
+        self.save("policy/v1", "PodDisruptionBudget", self.name, spec=spec, status=status)

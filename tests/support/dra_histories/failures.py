@@ -1,0 +1,92 @@
+"""Finds what a plan breaks, makes the plan as small as that allows, and tells its history."""
+
+import traceback
+from collections.abc import Iterator
+from itertools import groupby
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.invariants import violations
+from dra_histories.plans import Plan, Wish
+from dra_histories.play import play
+
+CRASH = "crash"
+MOST_LINES = 70
+
+
+def judged(plan: Plan) -> tuple[ev.History, list[ev.Violation]]:
+    try:
+        history = play(plan)
+    except Exception:  # noqa: BLE001  one history is not to end a long run
+        return [], [ev.Violation(CRASH, 0, traceback.format_exc(limit=-4).strip())]
+    return history, violations(history)
+
+
+def shrunk(plan: Plan, invariant: str) -> Plan:
+    """Return a plan that breaks the same invariant, and from which nothing more can be left out."""
+    position, futile = 0, 0
+    while futile < len(candidates := list(_smaller(plan))):
+        candidate = candidates[position % len(candidates)]
+        if any(one.invariant == invariant for one in judged(candidate)[1]):
+            plan, futile = candidate, 0
+        else:
+            position, futile = position + 1, futile + 1
+    return plan
+
+
+def story(plan: Plan, invariant: str) -> str:
+    """Return the history up to the violation, a line for what happens at once."""
+    history, found = judged(plan)
+    violation = next(one for one in found if one.invariant == invariant)
+    lines = [_fields(one) for one in plan.wishes] + [str(one) for one in plan.steps if invariant == CRASH]
+    told = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]
+    for (time, kind), run in groupby(told, key=lambda entry: (entry[0], type(entry[1]))):
+        lines.append(f"{time:7.1f}s {kind.__name__:9} {', '.join(_told(event) for _, event in run)}")
+    if len(lines) > MOST_LINES:
+        lines[MOST_LINES - 20 : -20] = ["    ..."]
+    return "\n".join([*lines, f"{violation.time:7.1f}s breaks '{invariant}': {violation.text}"])
+
+
+def _smaller(plan: Plan) -> Iterator[Plan]:
+    for wish in plan.wishes:
+        steps = tuple(one for one in plan.steps if one.target != wish.name)
+        yield plan._replace(wishes=_without(plan.wishes, wish), steps=steps)
+    yield from (plan._replace(steps=_without(plan.steps, one)) for one in plan.steps if one.verb != "submit")
+    yield from (plan._replace(nodes=_without(plan.nodes, one)) for one in plan.nodes if plan.nodes[1:])
+    named = {*(one.queue for one in plan.wishes), *(one.parent for one in plan.queues), *(s.target for s in plan.steps)}
+    yield from (plan._replace(queues=_without(plan.queues, one)) for one in plan.queues if one.name not in named)
+    for field, fixed in (("wishes", {"queue", "size"}), ("queues", {"parent"}), ("nodes", set())):
+        values = getattr(plan, field)
+        for value in values:
+            for name, default in value._field_defaults.items():
+                if name not in fixed and getattr(value, name) != default and not _is_system_class(value, name):
+                    plainer = value._replace(**{name: default})
+                    yield plan._replace(**{field: tuple(plainer if one is value else one for one in values)})
+
+
+def _is_system_class(value, name: str) -> bool:
+    return isinstance(value, Wish) and value.kind == "System" and name == "priority"
+
+
+def _without(values: tuple, value) -> tuple:
+    return tuple(one for one in values if one is not value)
+
+
+def _fields(value) -> str:
+    """Return the name, and the fields that differ from their defaults."""
+    pairs = list(value._asdict().items())
+    rest = (f"{name}={one}" for name, one in pairs[1:] if one != value._field_defaults.get(name))
+    return " ".join([str(pairs[0][1]), *rest])
+
+
+def _told(event: ev.Event) -> str:
+    match event:
+        case ev.Created():
+            return f"{event.pod}({event.gpus})"
+        case ev.Bound() | ev.Nominated():
+            return f"{event.pod}@{event.node or 'nowhere'}"
+        case ev.Evicted():
+            return f"{event.pod} ({event.reason}{event.preemptor and ' for '}{event.preemptor})"
+        case ev.Acted():
+            return f"{event.verb} {event.target}"
+        case _:
+            return _fields(event)

@@ -1,0 +1,178 @@
+"""What a history is played from: nodes, queues, and what comes from outside when. A seed gives a plan."""
+
+from math import inf
+from random import Random
+from typing import NamedTuple
+
+from dra_histories.checker.events import NodeSet, QueueSet
+
+PRIORITIES = {"low": 10, "train": 50, "high": 75, "build": 100}
+SYSTEM_CLASS, SYSTEM_PRIORITY = "system-cluster-critical", 2_000_000_000
+KINDS = {"Pod": 3, "System": 1, "Deployment": 3, "Job": 2, "Gang": 4, "Ray": 3, "MPI": 2, "JobSet": 4, "LWS": 3}
+VERBS = {
+    "scale": 6,
+    "crash": 4,
+    "delete": 2,
+    "finish": 2,
+    "cancel": 1,
+    "quota": 2,
+    "lose": 2,
+    "cordon": 1,
+    "restart": 4,
+}
+SCATTERED = 0.25
+"""The share of plans that begin with a reason to move pods, which seldom comes by chance."""
+
+
+class Wish(NamedTuple):
+    """A workload. A kind reads the fields that mean something to it."""
+
+    name: str
+    kind: str
+    queue: str = ""
+    priority: str = "train"
+    gpus: int = 1
+    """Of each worker."""
+    size: int = 1
+    """Pods; for Ray, replicas."""
+    surplus: int = 0
+    """So many of them are above the minimum."""
+    copies: int = 1
+    """Replicas of an LWS or a replicated job, and the hosts of a Ray replica."""
+    head_gpus: int = 0
+    is_staged: bool = False
+    """`LeaderReady`, `WaitForWorkersReady`, or a driver that depends on ready workers."""
+    in_one_rack: bool = False
+    """A required topology; for an LWS, exclusive placement."""
+    has_initializer: bool = False
+    has_pod_group: bool = False
+    has_claims: bool = False
+    retries: int = 6
+    ignores_disruptions: bool = False
+    restarts: int = 0
+    budget: int = 0
+    lag: int = 0
+    """Seconds until its controller sees a change."""
+    warm_up: int = 0
+    linger: int = 1
+    """Seconds that a pod takes to terminate."""
+
+
+class Step(NamedTuple):
+    """`number` is the new size or quota, which pod fails, or for how many seconds the scheduler is down."""
+
+    time: int
+    verb: str
+    target: str = ""
+    number: int = 0
+
+
+class Plan(NamedTuple):
+    nodes: tuple[NodeSet, ...]
+    queues: tuple[QueueSet, ...]
+    wishes: tuple[Wish, ...]
+    steps: tuple[Step, ...]
+    staleness_seconds: float = 60.0
+    """The scheduler's setting. The checker expects the default, so another value plants a fault."""
+
+
+def random_plan(seed: int) -> Plan:
+    """Return a cluster of 4 to 16 GPUs, of which a few workloads want more, and about an hour of its life."""
+    dice = Random(seed)
+    dra = dice.choice([0, 0, 0.5, 1])
+    nodes = [NodeSet(f"n{i}", dice.choice([2, 4, 4]), dice.random() < dra) for i in range(dice.choice([2, 2, 3, 3, 4]))]
+    nodes = [one._replace(rack=index // 2) for index, one in enumerate(nodes)]
+    capacity = sum(one.gpus for one in nodes)
+    queues = _queues(dice, capacity)
+    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    wishes: list[Wish] = []
+    wanted = capacity * dice.uniform(1, 1.7)
+    while len(wishes) < 2 or (len(wishes) < 7 and sum(one.gpus * one.size * one.copies for one in wishes) < wanted):
+        wishes.append(_wish(dice, len(wishes), leaves, has_dra=dra == 1))
+    opening = [("submit", one.name) for one in wishes[:2]]
+    if dice.random() < SCATTERED:
+        nodes = [one._replace(gpus=4) for one in nodes]
+        wishes, opening = _scattered(dice, wishes[:3], len(nodes))
+    there = {name for _, name in opening}
+    coming = [one.name for one in wishes if one.name not in there]
+    verbs = ["submit"] * len(coming) + dice.choices([*VERBS], [*VERBS.values()], k=dice.randint(1, 5))
+    # Most workloads are there before things happen to them.
+    verbs.sort(key=lambda verb: dice.random() + 0.5 * (verb != "submit"))
+    steps, time = [], 0
+    for verb, name in [*opening, *((verb, "") for verb in verbs)]:
+        # Short gaps put a step into the middle of what the one before has begun.
+        time += dice.choice([0, 1, 5, 20, 45, 100, 100, 400, 400, 900])
+        if name or verb == "submit":
+            steps.append(Step(time, verb, name or coming.pop(0)))
+        else:
+            steps += _steps(dice, Step(time, verb), nodes, leaves, [one for one in wishes if one.name not in coming])
+    return Plan(tuple(nodes), tuple(queues), tuple(wishes), tuple(sorted(steps, key=lambda one: one.time)))
+
+
+def _scattered(dice: Random, wishes: list[Wish], nodes: int) -> tuple[list[Wish], list[tuple[str, str]]]:
+    """Return workloads and first steps that leave small pods on all nodes, before one that needs a whole node."""
+    filler = Wish("filler", "Deployment", wishes[0].queue, gpus=3, size=nodes)
+    small = [one._replace(gpus=1, size=min(one.size, nodes), surplus=0, budget=0) for one in wishes[:-1]]
+    large = wishes[-1]._replace(gpus=dice.choice([3, 4, 4]), size=min(wishes[-1].size, nodes - 1), surplus=0, copies=1)
+    steps = [("submit", one.name) for one in (filler, *small)]
+    return [filler, *small, large], [*steps, ("cancel", filler.name), ("submit", large.name)]
+
+
+def _queues(dice: Random, capacity: int) -> list[QueueSet]:
+    names = dice.choice(["", "a", "ab", "ab", "ab", "abc", "abc", "abc"])
+    queues = []
+    for name in names:
+        quota = dice.choice([0, capacity // 4, capacity // len(names), capacity // len(names), capacity // 2])
+        limit = dice.choice([inf, inf, inf, quota + dice.randint(0, 4)])
+        after = [dice.choice([None, None, None, None, 120, 600]) for _ in range(2)]
+        queues.append(QueueSet(name, quota, limit, "", dice.choice([1, 1, 2]), *after))
+    if len(queues) == 3 and dice.random() < 0.5:
+        quota = queues[0].quota + queues[1].quota
+        parent = QueueSet("ab", quota, dice.choice([inf, inf, quota + 2]), reclaim_after=dice.choice([None, None, 120]))
+        return [parent, *(one._replace(parent="ab") for one in queues[:2]), queues[2]]
+    return queues
+
+
+def _wish(dice: Random, index: int, queues: list[str], *, has_dra: bool) -> Wish:
+    (kind,) = dice.choices([*KINDS], [*KINDS.values()])
+    is_lone = kind in {"Pod", "System"}
+    size = 1 if is_lone else dice.choice([1, 2, 2, 3] if kind in {"Deployment", "Job", "Ray"} else [2, 2, 3, 4])
+    return Wish(
+        name=f"{kind.lower()}{index}",
+        kind=kind,
+        queue=dice.choice(queues) if queues and kind != "System" else "",
+        priority=SYSTEM_CLASS if kind == "System" else dice.choices([*PRIORITIES], [2, 5, 2, 1])[0],
+        gpus=dice.choice([1, 2, 2, 4] if size == 1 else [1, 1, 2]),
+        size=size,
+        surplus=dice.choice([0, dice.randrange(size + (kind == "Ray"))]) if kind in {"Gang", "Ray"} else 0,
+        copies=dice.choice([1, 1, 2]) if kind in {"Ray", "JobSet", "LWS"} and size < 4 else 1,
+        head_gpus=dice.choice([0, 0, 1]),
+        is_staged=dice.random() < 0.5,
+        in_one_rack=kind in {"Gang", "Ray", "MPI", "JobSet", "LWS"} and dice.random() < 0.2,
+        has_initializer=dice.random() < 0.3,
+        has_pod_group=dice.random() < 0.5,
+        has_claims=has_dra and dice.random() < 0.5,
+        retries=dice.choice([0, 3, 6, 20]),
+        ignores_disruptions=dice.random() < 0.3,
+        restarts=dice.choice([0, 3]),
+        budget=dice.randint(1, size) if kind in {"Deployment", "Gang", "Ray"} and dice.random() < 0.15 else 0,
+        lag=dice.choice([0, 0, 1]),
+        warm_up=dice.choice([0, 0, 5, 100]),
+        linger=dice.choice([1, 1, 20, 90]),
+    )
+
+
+def _steps(dice: Random, step: Step, nodes: list[NodeSet], queues: list[str], wishes: list[Wish]) -> list[Step]:
+    match step.verb:
+        case "restart":
+            return [step._replace(number=dice.choice([0, 0, 15, 70]))]
+        case "quota":
+            return [step._replace(target=dice.choice(queues), number=dice.randint(0, 6))] if queues else []
+        case "lose" | "cordon":
+            node = dice.choice(nodes).name
+            back = Step(step.time + dice.choice([30, 200, 1000]), "repair" if step.verb == "lose" else "uncordon", node)
+            return [step._replace(target=node), back][: dice.randint(1, 2)]
+    wish = dice.choice([one for one in wishes if one.kind not in {"Pod", "System"}] or wishes)
+    size = wish.copies if wish.kind == "LWS" else wish.size
+    number = max(size + dice.choice([-1, 1, 1, 2]), 1) if step.verb == "scale" else dice.randrange(6)
+    return [step._replace(target=wish.name, number=number)]

@@ -1,0 +1,122 @@
+"""Plays a plan, and goes on until the cluster is at rest."""
+
+from functools import partial
+
+from dra_histories.checker import events as ev
+from dra_histories.controllers.jobs import BatchJob
+from dra_histories.controllers.jobset import JobSet
+from dra_histories.controllers.lws import LeaderWorkerSet
+from dra_histories.controllers.mpi import MpiJob
+from dra_histories.controllers.pods import Deployment, LonePod
+from dra_histories.controllers.ray import RayCluster
+from dra_histories.controllers.workload import Workload
+from dra_histories.manifests import queue_object
+from dra_histories.plans import Plan, Step
+from dra_histories.world import World
+
+ENDING_SECONDS = 5
+"""So long after its work is done a workload is not scaled: the checker does not count completed members."""
+CONTROLLERS = {
+    "Pod": LonePod,
+    "System": LonePod,
+    "Deployment": Deployment,
+    "Job": BatchJob,
+    "Gang": BatchJob,
+    "Ray": RayCluster,
+    "MPI": MpiJob,
+    "JobSet": JobSet,
+    "LWS": LeaderWorkerSet,
+}
+REST_SECONDS = 1000.0
+"""A cluster is at rest after so long without an event: the longest back-off or min-runtime, and a retry."""
+LONGEST_UNREST = 3 * 3600.0
+MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
+"""A loop of evictions, or a scheduler that never sleeps, ends the history early."""
+
+
+def play(plan: Plan) -> ev.History:
+    world = World(plan.staleness_seconds)
+    outside = _Outside(world, plan)
+    for step in plan.steps:
+        world.after(step.time, partial(outside.act, step))
+    last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
+    while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
+        end, known = max(last, history[-1][0]) + REST_SECONDS, len(history)
+        if not world.advance(end):
+            return [*history, (end, ev.Stopped())]
+        idle = idle + 1 if known == len(history) else 0
+    return [*history, (world.now, ev.Stopped(is_at_rest=False))]
+
+
+class _Outside:
+    """Carries out the steps. One that has no target any more does nothing, so any step can be left out of a plan."""
+
+    def __init__(self, world: World, plan: Plan) -> None:
+        self._world = world
+        self._nodes, self._lost = {one.name: one for one in plan.nodes}, set()
+        self._queues: dict[str, ev.QueueSet] = {}
+        self._wishes = {one.name: one for one in plan.wishes}
+        self._workloads: dict[str, Workload] = {}
+        for node in plan.nodes:
+            world.set_node(node)
+        for queue in plan.queues:
+            self._set_queue(queue)
+
+    def act(self, step: Step) -> None:
+        world, workload = self._world, self._workloads.get(step.target)
+        if step.verb == "submit":
+            world.note(ev.Acted(step.verb, step.target))
+            wish = self._wishes[step.target]
+            self._workloads[wish.name] = CONTROLLERS[wish.kind](world, wish)
+            self._workloads[wish.name].sync()
+            self._workloads[wish.name].wake()
+        elif step.verb == "restart":
+            world.note(ev.Acted(step.verb))
+            world.stop_operator(step.number)
+        elif step.verb == "quota":
+            world.note(ev.Acted(step.verb, step.target))
+            queue = self._queues[step.target]
+            for one in (queue, *filter(None, [self._queues.get(queue.parent)])):
+                more = step.number - queue.quota
+                self._set_queue(one._replace(quota=one.quota + more, limit=one.limit + max(more, 0)))
+        elif step.target in self._nodes:
+            self._on_node(step, self._nodes[step.target])
+        elif workload is not None and not workload.has_ended:
+            self._on_workload(step, workload)
+
+    def _set_queue(self, queue: ev.QueueSet) -> None:
+        self._queues[queue.name] = queue
+        self._world.note(queue)
+        self._world.save(queue_object(queue))
+
+    def _on_node(self, step: Step, node: ev.NodeSet) -> None:
+        if (node.name in self._lost) != (step.verb == "repair"):
+            return
+        self._world.note(ev.Acted(step.verb, node.name))
+        if step.verb == "lose":
+            self._lost.add(node.name)
+            self._world.lose_node(node)
+        else:
+            self._lost.discard(node.name)
+            self._world.set_node(node._replace(is_cordoned=step.verb == "cordon"))
+
+    def _on_workload(self, step: Step, workload: Workload) -> None:
+        world = self._world
+        if step.verb in {"crash", "delete"}:
+            if pods := [one for one in workload.pods if one.node and one.is_active]:
+                pod = pods[step.number % len(pods)]
+                world.note(ev.Acted(step.verb, pod.made.pod))
+                workload.crash(pod) if step.verb == "crash" else world.delete(pod)
+            return
+        if step.verb == "scale" and world.now < workload.finished_at + ENDING_SECONDS:
+            return
+        world.note(ev.Acted(step.verb, workload.name))
+        if step.verb == "scale":
+            workload.scale(step.number)
+            workload.sync()
+        elif step.verb == "finish":
+            workload.finished_at = world.now
+            workload.finish()
+        else:
+            workload.end()
+        workload.wake()

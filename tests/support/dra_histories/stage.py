@@ -1,0 +1,95 @@
+"""One life of the operator: the simulator's loop, API and binder, the role `podgroups`, and the status of groups."""
+
+from collections.abc import Iterable
+from math import inf
+
+from msgspec.structs import replace
+
+from dra_histories.grouping import SimulatedGrouping
+from dra_operator.roles.scheduler.group_sampler import GroupSampler
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.events import LeadershipChanged
+from dra_scheduling.cycle.group_reports import pod_group_status
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.victims.settings import EvictionSettings
+from dra_simulator.launch.simulated_api import SimulatedApi
+from dra_simulator.launch.simulated_cluster import SimulatedCluster
+from dra_simulator.launch.simulated_evictions import SimulatedEvictions
+
+# The brake would hide loops of evictions. Older commits have none.
+NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()
+SETTINGS = SchedulerSettings(grouping=Grouping.WATCHED, eviction=NO_BRAKE)
+
+
+class WatchedApi(SimulatedApi):
+    """Shows each change to the stage as well."""
+
+    def __init__(self, scheduler, time: float, stage: "Stage") -> None:
+        super().__init__(scheduler, time)
+        self._stage = stage
+
+    def put(self, value) -> None:
+        value = self._stage.watcher.admit(value)
+        super().put(value)
+        self._stage.grouping.changed(value)
+
+    def remove(self, value) -> None:
+        self._stage.watcher.removed(value)
+        super().remove(value)
+        self._stage.grouping.removed(value)
+
+
+class Stage(SimulatedCluster):
+    """Starts from stored objects alone. The `watcher` sees each change first, and `admit` returns what is stored."""
+
+    def __init__(
+        self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, staleness_seconds: float
+    ) -> None:
+        super().__init__((), replace(SETTINGS, staleness_seconds=staleness_seconds), (), time_of(now))
+        self._scheduler.observe(LeadershipChanged(is_leading=False), now)
+        self.watcher = watcher
+        self.api = WatchedApi(self._scheduler, now, self)
+        self.grouping = SimulatedGrouping(self.api)
+        self.evictions = SimulatedEvictions(self.api)
+        self._is_binding = True
+        self._sampler = GroupSampler(self.cluster, self._reported)
+        self._reports: list = []
+        self._sample_at = inf
+        for value in objects:
+            self.api.put(value)
+        for raw in workloads:
+            self.grouping.set_workload(raw)
+        self._scheduler.observe(LeadershipChanged(is_leading=True), now)
+        # The binder evicts the remaining victims.
+        self.evictions.carry_out()
+
+    def next_time(self) -> float:
+        when = self._scheduler.next_time()
+        return min(inf if when is None else when, self._sample_at, *self.grouping.due.values())
+
+    def work(self) -> None:
+        """Let each role do one piece of what is due."""
+        now = self.api.time
+        self.grouping.work()
+        if (when := self._scheduler.next_time()) is not None and when <= now:
+            self._decide()
+        self._sample_at = self._sampler.run(now)
+        while self._reports:
+            key, report = self._reports.pop()
+            if report and (group := self.api.get(PodGroup, ObjectKey(key.namespace, key.name))):
+                status = pod_group_status(report, group.status, time_of(now))
+                if status != group.status:
+                    self.api.put(replace(group, status=status))
+
+    def _carry_out(self, decisions) -> bool:
+        self._sampler.decided(decisions)
+        is_new = super()._carry_out(decisions)
+        if decisions.promises or decisions.stale:
+            self.evictions.carry_out()
+        return is_new
+
+    def _reported(self, reports) -> None:
+        self._reports += reports

@@ -1,0 +1,246 @@
+"""What outlives the operator: time, stored objects, kubelets and the claim controller. It writes the history down."""
+
+import heapq
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import count
+from math import inf
+
+from msgspec.structs import replace
+
+from dra_histories.checker import events as ev
+from dra_histories.manifests import RESOURCES, claim_spec, classes, manifest, node_objects
+from dra_histories.stage import Stage
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.wire import key_of, read, write
+
+START = seconds_of("2026-01-01T00:00:00Z")
+CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "MPIJob"}
+
+
+@dataclass(eq=False)
+class LivePod:
+    """A pod as its controller sees it. `phase` is empty until it has finished, or is gone."""
+
+    made: ev.Created
+    owner: object
+    key: ObjectKey
+    index: int = 0
+    node: str = ""
+    nominated: str = ""
+    is_ready: bool = False
+    is_disrupted: bool = False
+    left_at: float = inf
+    phase: str = ""
+
+    @property
+    def is_active(self) -> bool:
+        return self.left_at == inf
+
+
+def reference(owner: dict) -> dict:
+    meta = owner["metadata"]
+    return {key: owner[key] for key in ("apiVersion", "kind")} | {
+        "name": meta["name"],
+        "uid": meta["uid"],
+        "controller": True,
+    }
+
+
+class World:
+    def __init__(self, staleness_seconds: float) -> None:
+        self._staleness_seconds = staleness_seconds
+        self.history: ev.History = []
+        self.pods: dict[str, LivePod] = {}
+        """Those that have not finished."""
+        self.racks: dict[str, str] = {}
+        self.down_until = 0.0
+        self._stored: dict[tuple[str, str], dict] = {}
+        self._timers: list[tuple[float, int, Callable]] = []
+        self._serial = count(1)
+        self._told = 0
+        self.stage = Stage(map(read, classes()), (), START, self, staleness_seconds)
+
+    @property
+    def now(self) -> float:
+        return self.stage.api.time - START
+
+    def note(self, event: ev.Event) -> None:
+        self.history.append((self.now, event))
+
+    def after(self, seconds: float, action: Callable) -> None:
+        heapq.heappush(self._timers, (self.stage.api.time + seconds, next(self._serial), action))
+
+    def advance(self, end: float) -> bool:
+        """Do the next thing that is due by then; return whether there was one."""
+        api = self.stage.api
+        timer = self._timers[0][0] if self._timers else inf
+        when = min(timer, inf if self.down_until else self.stage.next_time())
+        if when > START + end:
+            return False
+        api.time = max(api.time, when)
+        if timer <= api.time:
+            heapq.heappop(self._timers)[2]()
+        else:
+            self.stage.work()
+            self._note_evictions()
+        return True
+
+    def stop_operator(self, seconds: float) -> None:
+        if not self.down_until:
+            self.down_until = self.now + seconds + 1e-9
+            self.note(ev.Down(self.now + seconds))
+            self.after(seconds, self._start_operator)
+
+    def save(self, raw: dict) -> dict:
+        """Create or update an object, and return it with the metadata that the server gives."""
+        meta, before = raw["metadata"], self._stored.get((raw["kind"], raw["metadata"]["name"]))
+        if before is None:
+            meta |= self._identity() | {"generation": 1}
+        else:
+            old = before["metadata"]
+            meta |= {"uid": old["uid"], "creationTimestamp": old["creationTimestamp"]}
+            meta["generation"] = old["generation"] + (before.get("spec") != raw.get("spec"))
+        # The Eviction API writes the status of a budget, too.
+        if raw != before or raw["kind"] == "PodDisruptionBudget":
+            self._stored[raw["kind"], meta["name"]] = raw
+            self.stage.grouping.set_workload(raw) if raw["kind"] in CUSTOM_KINDS else self._put(read(raw))
+        return raw
+
+    def drop(self, raw: dict) -> None:
+        """Delete an object, and the PodGroups that it owns."""
+        api, meta = self.stage.api, raw["metadata"]
+        del self._stored[raw["kind"], meta["name"]]
+        api.remove(read(raw))
+        for group in api.of(PodGroup):
+            if any(one.uid == meta["uid"] for one in group.metadata.owner_references):
+                api.remove(group)
+
+    def set_node(self, node: ev.NodeSet) -> None:
+        self.note(node)
+        self.racks[node.name] = f"r{node.rack}"
+        for raw in node_objects(node):
+            self.save(raw)
+
+    def lose_node(self, node: ev.NodeSet) -> None:
+        self.note(node._replace(gpus=0))
+        for raw in node_objects(node):
+            self.drop(raw)
+        for pod in [one for one in self.pods.values() if one.node == node.name]:
+            pod.is_disrupted = True
+            self.end(pod, "Failed")
+
+    def create(self, pod: LivePod, raw: dict) -> dict:
+        meta = raw["metadata"]
+        meta |= self._identity()
+        self.pods[pod.made.pod] = pod
+        self.note(pod.made)
+        if raw["spec"].get("resourceClaims"):
+            name = f"{meta['name']}-{meta['uid']}"
+            owned = {"namespace": meta["namespace"], "ownerReferences": [reference(raw)], **self._identity()}
+            self.stage.api.put(read(manifest(RESOURCES, "ResourceClaim", name, owned, spec=claim_spec(pod.made.gpus))))
+            raw["status"] = {"resourceClaimStatuses": [{"name": "gpu", "resourceClaimName": name}]}
+        self.stage.api.put(read(raw))
+        return raw
+
+    def delete(self, pod: LivePod) -> None:
+        """Delete a pod gracefully."""
+        if pod.is_active and not pod.node:
+            self.end(pod, "Failed")
+        elif pod.is_active:
+            self.note(ev.Deleted(pod.made.pod))
+            stored = self._object(pod)
+            end = time_of(self.stage.api.time + stored.grace_seconds)
+            self.stage.api.put(replace(stored, metadata=replace(stored.metadata, deletion_timestamp=end)))
+
+    def end(self, pod: LivePod, phase: str, *, stays: bool = False) -> None:
+        """End the pod's containers. Its object is removed, unless it `stays`."""
+        if pod.phase:
+            return
+        pod.phase, pod.left_at, pod.is_ready = phase, min(pod.left_at, self.now), False
+        del self.pods[pod.made.pod]
+        self.note(ev.Gone(pod.made.pod))
+        finished = self.stage.api.finish(_with_ready(self._object(pod), is_ready=False), phase)
+        if not stays:
+            self.stage.api.remove(finished)
+        pod.owner.wake()
+
+    def collect(self, pod: LivePod) -> None:
+        """Remove the object of a pod that has finished."""
+        if (stored := self._object(pod)) is not None:
+            self.stage.api.remove(stored)
+
+    def _identity(self) -> dict:
+        return {"uid": f"u{next(self._serial):04}", "creationTimestamp": time_of(self.stage.api.time)}
+
+    def _put(self, value) -> None:
+        stored = self.stage.api.get(type(value), key_of(value))
+        # The status of a PodGroup is the scheduler's.
+        value = replace(value, status=stored.status) if isinstance(stored, PodGroup) else value
+        if value != stored:
+            self.stage.api.put(value)
+
+    def _object(self, pod: LivePod) -> Pod:
+        return self.stage.api.get(Pod, pod.key)
+
+    def _start_operator(self) -> None:
+        objects = [read(write(one)) for one in self.stage.api.objects.values()]
+        workloads = [raw for (kind, _), raw in self._stored.items() if kind in CUSTOM_KINDS]
+        self.stage = Stage(objects, workloads, self.stage.api.time, self, self._staleness_seconds)
+        self.down_until = self._told = 0
+        self._note_evictions()
+
+    def _note_evictions(self) -> None:
+        done = self.stage.evictions.done
+        for one in done[self._told :]:
+            self.pods[one.pod.key.name].is_disrupted = True
+            self.note(ev.Evicted(one.pod.key.name, one.reason, one.preemptor.name if one.preemptor else ""))
+        self._told = len(done)
+
+    def removed(self, value) -> None:
+        if isinstance(value, BindRequest):
+            self._nominate(value.pod_key.name, "")
+
+    def admit(self, value):
+        """Note promises, and play the kubelet of a pod that was just bound, or deleted."""
+        if isinstance(value, BindRequest) and value.spec.promise:
+            self._nominate(value.pod_key.name, "" if value.status.phase == FAILED else value.spec.selected_node)
+        pod = self.pods.get(value.metadata.name) if isinstance(value, Pod) else None
+        if pod is None:
+            return value
+        wish = pod.owner.wish
+        if value.spec.node_name and not pod.node:
+            pod.node, pod.is_ready = value.spec.node_name, not wish.warm_up
+            allocations = filter(None, (one.status.allocation for one in self.stage.api.claims_of(value)))
+            devices = tuple(result.device for one in allocations for result in one.devices.results)
+            self.note(ev.Bound(pod.made.pod, pod.node, devices))
+            if wish.warm_up:
+                self.after(wish.warm_up, lambda: self._get_ready(pod))
+            pod.owner.wake()
+            return _with_ready(value, is_ready=pod.is_ready)
+        if value.metadata.is_deleting and pod.is_active:
+            pod.left_at, pod.is_ready = self.now, False
+            self.after(wish.linger, lambda: self.end(pod, "Failed"))
+            pod.owner.wake()
+        return value
+
+    def _nominate(self, name: str, node: str) -> None:
+        pod = self.pods.get(name)
+        if pod is not None and not pod.node and pod.nominated != node:
+            pod.nominated = node
+            self.note(ev.Nominated(name, node))
+
+    def _get_ready(self, pod: LivePod) -> None:
+        if pod.is_active:
+            pod.is_ready = True
+            self.stage.api.put(_with_ready(self._object(pod), is_ready=True))
+            pod.owner.wake()
+
+
+def _with_ready(pod: Pod, *, is_ready: bool) -> Pod:
+    others = (one for one in pod.status.conditions if one.type != "Ready")
+    return replace(pod, status=replace(pod.status, conditions=(*others, PodCondition("Ready", str(is_ready)))))

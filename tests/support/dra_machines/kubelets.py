@@ -1,0 +1,69 @@
+"""A stand-in for the kubelets and DRA drivers of one life's machines. The cloud creates their Nodes."""
+
+import time
+from http import HTTPStatus
+
+from dra_builders import manifests
+from dra_cluster.machines import TYPE_LABEL
+from dra_cluster.mirror import PODS
+from dra_cluster.world import NODES
+from dra_controlplane.client import STRATEGIC_PATCH, ApiError, Json, path_of
+from dra_machines.life import MachineType
+from dra_machines.site import Site, capacity_of
+from dra_workloads.ground import DRIVER, GPU, LIFE
+from dra_workloads.kubelet import Kubelet
+
+
+class Kubelets:
+    """Acts when `sync` is called, and goes as far as the present step allows."""
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+        self._pods = Kubelet(site.api)
+        self.booted: list[str] = []
+        self.published: list[str] = []
+
+    def sync(self) -> None:
+        """Raises `AssertionError` if a pod was bound without its GPUs."""
+        site = self._site
+        self._pods.lost |= site.powered_off
+        for name, node in site.seen[NODES].items():
+            machine = site.types[node["metadata"]["labels"][TYPE_LABEL]]
+            if machine.simulated or name in site.powered_off:
+                self._pods.lost.add(name)
+            elif name not in self.booted:
+                if _has_room(self.booted, site.step.boots):
+                    self._boot(name, machine)
+            elif machine.gpus and name not in self.published and _has_room(self.published, site.step.publishes):
+                self._publish(node, machine)
+        self._pods.sync(site.seen[PODS].values())
+
+    def finish(self, pod: str) -> None:
+        """Lets the container of a running pod succeed."""
+        self._pods.exit(self._site.seen[PODS][pod], 0)
+
+    def _boot(self, name: str, machine: MachineType) -> None:
+        self.booted.append(name)
+        # Karpenter's simulated cloud writes what was requested. A kubelet reports what is there.
+        capacity = capacity_of(machine) | {GPU: None}
+        now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+        ready = {"type": "Ready", "status": "True", "reason": "KubeletReady", "lastTransitionTime": now}
+        status = {"capacity": capacity, "allocatable": capacity, "conditions": [ready]}
+        path = path_of(NODES, name, subresource="status")
+        try:
+            self._site.api.patch(path, {"status": status}, content_type=STRATEGIC_PATCH)
+        except ApiError as error:
+            if error.code != HTTPStatus.NOT_FOUND:
+                raise
+
+    def _publish(self, node: Json, machine: MachineType) -> None:
+        name, devices = node["metadata"]["name"], manifests.numbered(machine.gpus)
+        self.published.append(name)
+        body = manifests.resource_slice(name, driver=DRIVER, pool=manifests.pool(name), devices=devices, nodeName=name)
+        owner = {"apiVersion": "v1", "kind": "Node", "name": name, "uid": node["metadata"]["uid"], "controller": True}
+        body["metadata"] |= {"labels": {LIFE: self._site.name}, "ownerReferences": [owner]}
+        self._site.api.create(body)
+
+
+def _has_room(done: list[str], most: int | None) -> bool:
+    return most is None or len(done) < most

@@ -1,0 +1,1 @@
+"""Generates the kustomizations, and the files of the chart that follow from the code."""

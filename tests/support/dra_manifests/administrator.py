@@ -1,0 +1,85 @@
+"""Somebody with a shell, Helm, kubectl and `dra`, who installs the operator on a control plane without kubelets."""
+
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from dra_cluster.operators import RunningOperator, run_all
+from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT
+from dra_controlplane.server import ControlPlane
+from dra_tools.programs import program
+
+PAGE = ROOT / "docs/operate/install.md"
+REGISTRY = "registry.example.com"
+HANG_SECONDS = 200
+DRA = f'dra() {{ "{sys.executable}" -m dra_simulator "$@"; }}\n'
+
+
+def documented(words: str) -> str:
+    """The first block of commands on the installation page that has these words."""
+    return str(next(block for block in re.findall(r"```sh\n(.*?)```", PAGE.read_text(), re.DOTALL) if words in block))
+
+
+class Administrator:
+    """Works in the project's folder, with a home of its own."""
+
+    def __init__(self, plane: ControlPlane) -> None:
+        self.plane, self.api = plane, plane.client()
+        home = plane.folder / "home"
+        home.mkdir()
+        for name in ("helm", "kubectl"):
+            (home / name).symlink_to(program(name))
+        inherited = {key: value for key, value in os.environ.items() if not key.startswith(("XDG_", "HELM_", "KUBE"))}
+        self._environment = inherited | {
+            "HOME": str(home),
+            "PATH": f"{home}{os.pathsep}{os.environ['PATH']}",
+            "KUBECONFIG": str(plane.kubeconfig),
+            "REGISTRY": REGISTRY,
+        }
+
+    def attempt(self, commands: str) -> subprocess.CompletedProcess[str]:
+        """Runs lines of bash up to the first that fails. Raises `TimeoutExpired` if they hang."""
+        command = ["bash", "-euo", "pipefail", "-c", DRA + commands]
+        return subprocess.run(
+            command, cwd=ROOT, env=self._environment, capture_output=True, text=True, check=False, timeout=HANG_SECONDS
+        )
+
+    def run(self, commands: str) -> str:
+        """What lines of bash print; they must succeed."""
+        ended = self.attempt(commands)
+        assert ended.returncode == 0, f"{commands}\n{ended.stderr}"
+        return ended.stdout
+
+    @contextmanager
+    def replicas(
+        self, *roles: str, namespace: str = OPERATOR_NAMESPACE, code: Path = ROOT
+    ) -> Iterator[list[RunningOperator]]:
+        """Stands in for kubelet: one ready process of each role, with the account and settings of its Deployment."""
+        path = {"PYTHONPATH": os.pathsep.join(str(code / part) for part in ("scheduling", "binder", "operator"))}
+        operators = [self._replica(f"dra-{role}", namespace, path) for role in roles]
+        with ExitStack() as stack:
+            for one in operators:
+                stack.callback(one.kill)
+            run_all(*operators)
+            try:
+                yield operators
+            except Exception as error:
+                error.add_note("\n".join(one.log_tail() for one in operators))
+                raise
+            for one in operators:
+                one.terminate()
+
+    def _replica(self, name: str, namespace: str, further: Mapping[str, str]) -> RunningOperator:
+        pod = self.api.get("apps/v1/deployments", name, namespace=namespace)["spec"]["template"]["spec"]
+        settings = {one["name"]: one.get("value", "") for one in pod["containers"][0]["env"]}
+        del settings["DRA_HTTP_ADDRESS"]
+        return RunningOperator(
+            name,
+            kubeconfig=self.plane.kubeconfig_for_service_account(namespace, pod["serviceAccountName"]),
+            folder=self.plane.folder,
+            settings={**settings, **further, "DRA_NAMESPACE": namespace},
+        )

@@ -1,0 +1,107 @@
+"""The schema of the chart's values. The part on settings follows from the operator's own table."""
+
+from enum import StrEnum
+from typing import get_args
+
+from dra_controlplane.client import Json
+from dra_operator.settings import SETTINGS, Role, Setting
+
+FIXED = frozenset(
+    {"roles", "leader_elect", "http_address", "namespace", "identity", "kubeconfig", "context", "default_queue"}
+    | {f"cluster_api_{one}" for one in ("namespace", "cluster", "kinds", "kubeconfig")}
+)
+"""Settings that the chart or the pod decides."""
+FLAG: Json = {"type": "boolean"}
+TEXT: Json = {"type": "string"}
+NAME: Json = {"type": "string", "minLength": 1}
+REPOSITORY: Json = {"type": "string", "pattern": "^([^/@ ]+/)*[^/:@ ]+$"}
+"""Neither a tag, nor the slash that an unset $REGISTRY leaves in front."""
+NAMES: Json = {"type": "array", "items": NAME}
+LABELS: Json = {"type": "object", "additionalProperties": TEXT}
+OBJECTS: Json = {"type": "array", "items": {"type": "object"}}
+PORT: Json = {"type": "integer", "minimum": 1, "maximum": 65535}
+
+
+def values_schema() -> Json:
+    """The content of values.schema.json. An unknown key is an error everywhere."""
+    amount = {"type": "number", "minimum": -1}
+    amounts = _object(quota=amount, limit=amount, overQuotaWeight={"type": "number", "minimum": 0})
+    quantities = {"type": "object", "additionalProperties": {"type": ["string", "number"]}}
+    definitions = {
+        "settings": _object(**{one.variable: _setting(one) for one in SETTINGS if one.field not in FIXED}),
+        "pod": _object(
+            priorityClassName=TEXT,
+            nodeSelector=LABELS,
+            tolerations=OBJECTS,
+            affinity={"type": "object"},
+            labels=LABELS,
+            annotations=LABELS,
+            env=OBJECTS,
+            volumes=OBJECTS,
+            volumeMounts=OBJECTS,
+        ),
+        "role": _object(
+            enabled=FLAG,
+            replicas={"type": "integer", "minimum": 0},
+            resources=_object(requests=quantities, limits=quantities),
+            settings=_defined("settings"),
+            pod=_defined("pod"),
+        ),
+    }
+    values = _object(
+        image=_object(
+            repository=REPOSITORY,
+            tag={"type": ["string", "integer"]},
+            digest={"type": "string", "pattern": "^(sha256:[0-9a-f]{64})?$"},
+            pullPolicy={"enum": ["Always", "IfNotPresent", "Never"]},
+            pullSecrets=NAMES,
+        ),
+        crds=_object(own=FLAG, kai=FLAG, karpenter=FLAG),
+        settings=_defined("settings"),
+        roles=_object(**{role.value: _defined("role") for role in Role}),
+        pod=_defined("pod"),
+        clusterApi=_object(
+            cluster=TEXT,
+            namespace=TEXT,
+            kinds={"type": "array", "items": {**TEXT, "pattern": r"^[A-Z][A-Za-z0-9]*(\.[-a-z0-9.]+)?$"}},
+            kubeconfigSecret=TEXT,
+        ),
+        defaultQueue=_object(enabled=FLAG, resources=_object(gpu=amounts, cpu=amounts, memory=amounts)),
+        priorityClasses=_object(enabled=FLAG),
+        soleScheduler=_object(enabled=FLAG, nodeName=TEXT, apiServerPort=PORT, httpPort=PORT),
+        tenants=_object(enabled=FLAG, namespaceLabel={**TEXT, "pattern": r"^[\w./-]+$"}, sharedQueues=NAMES),
+        queueReaders=NAMES,
+        flowSchema=_object(enabled=FLAG, priorityLevel=NAME),
+        service=_object(enabled=FLAG, annotations=LABELS),
+        monitoring=_object(
+            podMonitor=_object(enabled=FLAG, interval={**TEXT, "pattern": r"^(\d+(ms|s|m|h))+$"}, labels=LABELS),
+            alerts=_object(enabled=FLAG, labels=LABELS),
+            dashboard=_object(enabled=FLAG, labels=LABELS),
+        ),
+        # Helm adds `global` to the values of a subchart, and its parent's condition is usually `enabled`.
+        **{"global": {"type": "object"}, "enabled": FLAG},
+    )
+    return {"$schema": "http://json-schema.org/draft-07/schema#", **values, "definitions": definitions}
+
+
+def _object(**properties: Json) -> Json:
+    return {"type": "object", "additionalProperties": False, "properties": properties}
+
+
+def _defined(name: str) -> Json:
+    return {"$ref": f"#/definitions/{name}"}
+
+
+def _setting(setting: Setting) -> Json:
+    kind, meta = get_args(setting.kind)
+    rule = TEXT
+    if kind is bool:
+        rule = {"enum": [True, False, "true", "false"]}
+    elif kind in {int, float}:
+        # `--set` passes a fraction as a string.
+        number, pattern = ("integer", r"^\d+$") if kind is int else ("number", r"^-?\d+(\.\d+)?$")
+        bounds = {key: value for key, value in (("minimum", meta.ge), ("maximum", meta.le)) if value is not None}
+        rule = {"type": [number, "string"], "pattern": pattern, **bounds}
+    elif isinstance(kind, type) and issubclass(kind, StrEnum):
+        rule = {"enum": [one.value for one in kind]}
+    return {"description": setting.help, **rule}

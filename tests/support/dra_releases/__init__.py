@@ -1,0 +1,1 @@
+"""What a release offered and stored, taken from a checkout of it, for `tests/releases`."""

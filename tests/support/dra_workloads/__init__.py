@@ -1,0 +1,1 @@
+"""Workloads under their real controllers: JobSet, LeaderWorkerSet, KubeRay and the MPI operator."""

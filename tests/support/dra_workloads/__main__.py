@@ -1,0 +1,8 @@
+"""Builds what is missing and runs pytest on tests/workloads: `python -m dra_workloads PYTEST_ARGUMENT...`."""
+
+import sys
+
+from dra_workloads.build import SUITE
+
+if __name__ == "__main__":
+    sys.exit(SUITE.main(sys.argv[1:]))

@@ -1,0 +1,110 @@
+"""What one life has for itself in a shared cluster: a namespace, nodes, and a tree of queues."""
+
+from dra_builders import manifests
+from dra_controlplane.client import JSON_PATCH, ApiClient, Json, path_of
+from dra_workloads.life import KINDS, Life, PodTemplate, Stranger, Workload
+
+DRIVER = "gpu.nvidia.com"
+GPU = "nvidia.com/gpu"
+LIFE = "example.com/life"
+RACK = "example.com/rack"
+PART = "example.com/part"
+QUEUE = "kai.scheduler/queue"
+SLICES = "resource.k8s.io/v1/resourceslices"
+
+
+class Ground:
+    """Writes the objects of a life. Names without a namespace begin with that of the life."""
+
+    def __init__(self, api: ApiClient, name: str, life: Life) -> None:
+        self.name = name
+        self._api = api
+        self._life = life
+        self.workloads: dict[str, str] = {}
+        """The resource of each workload that was created and not removed."""
+
+    def prepare(self, *, with_queues: bool) -> None:
+        """Creates all that is there before the first step."""
+        self._api.create(manifests.namespace(self.name))
+        if self._life.devices == "claims":
+            for count in (1, 2):
+                request = manifests.request("gpu", DRIVER, count=count)
+                self._api.create(manifests.template(f"gpus-{count}", request), namespace=self.name)
+        for node, gpus in self._life.nodes.items():
+            self.add_node(node, gpus)
+        if with_queues:
+            self._create_queues()
+
+    def add_node(self, short_name: str, gpus: int) -> None:
+        """A node in the rack of its first letter."""
+        name, is_plugin = f"{self.name}-{short_name}", self._life.devices == "plugin"
+        labels = {LIFE: self.name, RACK: f"{self.name}-{short_name[0]}"}
+        self._api.create(manifests.node(name, labels=labels, resources={GPU: str(gpus)} if is_plugin else {}))
+        if gpus and not is_plugin:
+            pool, devices = manifests.pool(name), manifests.numbered(gpus)
+            self._api.create(manifests.resource_slice(name, driver=DRIVER, pool=pool, devices=devices, nodeName=name))
+
+    def remove_node(self, short_name: str) -> None:
+        """Deletes a node, and leaves its pods to Kubernetes' garbage collector."""
+        name = f"{self.name}-{short_name}"
+        self._api.delete("v1/nodes", name)
+        if self._api.find(SLICES, name):
+            self._api.delete(SLICES, name)
+
+    def create_pod(self, name: str, stranger: Stranger) -> None:
+        pod = self._template(PodTemplate(part=name, gpus=stranger.gpus, priorityClassName=stranger.priority))
+        pod["metadata"]["name"] = name
+        pod["metadata"]["labels"][QUEUE] = f"{self.name}-{stranger.queue}"
+        if stranger.node:
+            pod["spec"]["nodeSelector"][manifests.HOSTNAME] = f"{self.name}-{stranger.node}"
+        self._api.create({"apiVersion": "v1", "kind": "Pod", **pod}, namespace=self.name)
+
+    def create_workload(self, name: str, workload: Workload) -> None:
+        """Only the workload names its queue, and there is no default queue: pods that lose the label never start."""
+        resource = self.workloads[name] = KINDS[workload.kind]
+        metadata = {"name": name, "labels": {QUEUE: f"{self.name}-team"}, "annotations": workload.annotations}
+        body = {"apiVersion": resource.rpartition("/")[0], "kind": workload.kind, "metadata": metadata}
+        path = f"{path_of(resource, namespace=self.name)}?fieldValidation=Strict"
+        self._api.request("POST", path, body | {"spec": self._expand(workload.spec)})
+
+    def edit_workload(self, name: str, values: Json) -> None:
+        """Sets fields of the spec, by paths with dots. A path that ends with `-` appends to a list."""
+        patch = [
+            {"op": "add", "path": f"/spec/{path.replace('.', '/')}", "value": self._expand(value)}
+            for path, value in values.items()
+        ]
+        self._api.patch(path_of(self.workloads[name], name, namespace=self.name), patch, content_type=JSON_PATCH)
+
+    def remove_workload(self, name: str) -> None:
+        self._api.delete(self.workloads.pop(name), name, namespace=self.name)
+
+    def _create_queues(self) -> None:
+        # The parent is guaranteed all GPUs that the life ever has and gets no surplus, so lives do not share shares.
+        total = sum(self._life.nodes.values()) + sum(sum(step.add.values()) for step in self._life.steps)
+        self._create_queue(self.name, quota=total, weight=0)
+        for name, terms in ({"team": {"quota": total}, "other": {}} | self._life.queues).items():
+            self._create_queue(f"{self.name}-{name}", parentQueue=self.name, **terms)
+
+    def _create_queue(self, name: str, *, quota: int = 0, limit: int = -1, weight: int = 1, **spec: object) -> None:
+        spec["resources"] = {"gpu": {"quota": quota, "limit": limit, "overQuotaWeight": weight}}
+        self._api.create(
+            {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
+        )
+
+    def _expand(self, value: object) -> object:
+        if isinstance(value, PodTemplate):
+            return self._template(value)
+        if isinstance(value, dict):
+            return {key: self._expand(one) for key, one in value.items()}
+        return [self._expand(one) for one in value] if isinstance(value, list) else value
+
+    def _template(self, template: PodTemplate) -> Json:
+        spec = {"schedulerName": manifests.SCHEDULER, "nodeSelector": {LIFE: self.name}, **template}
+        metadata = {"labels": {PART: spec.pop("part")}, "annotations": spec.pop("annotations", {})}
+        gpus = spec.pop("gpus", 1)
+        if gpus and self._life.devices == "claims":
+            spec["resourceClaims"] = [manifests.from_template("gpu", f"gpus-{gpus}")]
+            container = manifests.container("main", "gpu", limits={"cpu": "100m"})
+        else:
+            container = manifests.container("main", limits={"cpu": "100m"} | ({GPU: gpus} if gpus else {}))
+        return {"metadata": metadata, "spec": spec | {"containers": [container]}}

@@ -1,0 +1,169 @@
+shapes:
+  - &group {size: 2, leaderTemplate: !pod {part: leader}, workerTemplate: !pod {part: worker}}
+  - &three {<<: *group, size: 3}
+  - &pair {kind: LeaderWorkerSet, spec: {replicas: 1, leaderWorkerTemplate: *group}}
+  - &pairs {kind: LeaderWorkerSet, spec: {replicas: 2, leaderWorkerTemplate: *group}}
+  - &staged {kind: LeaderWorkerSet, spec: {replicas: 1, startupPolicy: LeaderReady, leaderWorkerTemplate: *three}}
+  - &three-staged {kind: LeaderWorkerSet, spec: {replicas: 3, startupPolicy: LeaderReady, leaderWorkerTemplate: *three}}
+  - &exclusive {leaderworkerset.sigs.k8s.io/exclusive-topology: example.com/rack}
+  - &update
+    serve:
+      leaderWorkerTemplate.leaderTemplate: !pod {part: new-leader}
+      leaderWorkerTemplate.workerTemplate: !pod {part: new-worker}
+  - &urgent {urgent: {priority: build-preemptible}}
+
+lives:
+  start-to-end:
+    smoke: true
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: *staged}, running: {leader: 1, worker: 2}}
+      - {edit: *update, running: {new-leader: 1, new-worker: 2}}
+
+  whole-or-not-at-all:
+    devices: claims
+    nodes: {a1: 1}
+    steps:
+      - {create: {serve: *pair}, pending: {leader: 1, worker: 1}}
+      - {add: {a2: 1}, running: {leader: 1, worker: 1}}
+      - {delete: [worker], running: {leader: 1, worker: 1}}
+      - {fail: [worker], running: {leader: 1, worker: 1}}
+
+  leaders-need-room:
+    devices: claims
+    nodes: {a1: 4}
+    steps:
+      - {create: {serve: *three-staged}, running: {leader: 1, worker: 2}, pending: {leader: 2}}
+      - {add: {a2: 2}, keeps: [leader, worker], running: {leader: 2, worker: 4}, pending: {leader: 1}}
+
+  leaders-need-quota:
+    nodes: {a1: 9}
+    queues: {team: {quota: 4, limit: 4}}
+    steps:
+      - {create: {serve: *three-staged}, running: {leader: 1, worker: 2}, pending: {leader: 2}}
+      - {keeps: [leader, worker], running: {leader: 1, worker: 2}, pending: {leader: 2}}
+
+  room-is-held-for-a-slow-leader:
+    nodes: {a1: 3}
+    steps:
+      - create:
+          serve:
+            kind: LeaderWorkerSet
+            spec:
+              startupPolicy: LeaderReady
+              leaderWorkerTemplate:
+                <<: *three
+                leaderTemplate: !pod {part: leader, readinessGates: [{conditionType: example.com/loaded}]}
+        running: {leader: 1}
+      - {pods: {rival: {}}, running: {leader: 1}, pending: {rival: 1}}
+      - {ready: [leader], keeps: [leader], running: {leader: 1, worker: 2}, pending: {rival: 1}}
+
+  exclusive:
+    exclusive: leaderworkerset.sigs.k8s.io/group-key
+    nodes: {a1: 1, b1: 1, b2: 1, c1: 2}
+    steps:
+      - {create: {serve: {<<: *pairs, annotations: *exclusive}}, running: {leader: 2, worker: 2}, nodes: {serve-*: [b1, b2, c1]}}
+      - {edit: {serve: {replicas: 3}}, keeps: [serve-*], running: {leader: 2, worker: 2}, pending: {leader: 1}}
+      - {add: {a2: 1}, keeps: [serve-*], running: {leader: 3, worker: 3}}
+
+  exclusive-when-ready:
+    devices: extended
+    nodes: {a1: 2, b1: 3}
+    steps:
+      - {create: {serve: {<<: *staged, annotations: *exclusive}}, running: {leader: 1, worker: 2}, nodes: {serve-*: [b1]}}
+
+  exclusive-subgroups:
+    exclusive: leaderworkerset.sigs.k8s.io/subgroup-key
+    nodes: {a1: 1, b1: 2, c1: 2}
+    steps:
+      - create:
+          serve:
+            kind: LeaderWorkerSet
+            annotations: {leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology: example.com/rack}
+            spec: {leaderWorkerTemplate: {<<: *group, size: 4, subGroupPolicy: {subGroupSize: 2}}}
+        running: {leader: 1, worker: 3}
+
+  scaling:
+    devices: claims
+    nodes: {a1: 5}
+    steps:
+      - {create: {serve: *pair}, running: {leader: 1, worker: 1}}
+      - {edit: {serve: {replicas: 2}}, keeps: [serve-*], running: {leader: 2, worker: 2}}
+      - {edit: {serve: {replicas: 3}}, keeps: [serve-*], running: {leader: 2, worker: 2}, pending: {leader: 1, worker: 1}}
+      - {edit: {serve: {replicas: 1}}, keeps: [serve-0*], running: {leader: 1, worker: 1}}
+      - {edit: {serve: {replicas: 0}}}
+
+  rolling-update-beside-a-rival:
+    nodes: {a1: 2, a2: 2}
+    steps:
+      - {create: {serve: *pairs}, running: {leader: 2, worker: 2}}
+      - {pods: {rival: {}}, running: {leader: 2, worker: 2}, pending: {rival: 1}}
+      - {edit: *update, running: {new-leader: 2, new-worker: 2}, pending: {rival: 1}}
+      - {remove: [serve], running: {rival: 1}}
+
+  rolling-update-with-surge:
+    devices: claims
+    nodes: {a1: 6}
+    steps:
+      - create:
+          serve:
+            kind: LeaderWorkerSet
+            spec:
+              replicas: 2
+              leaderWorkerTemplate: *group
+              rolloutStrategy: {type: RollingUpdate, rollingUpdateConfiguration: {maxSurge: 1, maxUnavailable: 0}}
+        running: {leader: 2, worker: 2}
+      - {edit: *update, running: {new-leader: 2, new-worker: 2}}
+
+  slow-worker-in-an-update:
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: *staged}, running: {leader: 1, worker: 2}}
+      - {linger: {serve-0-2: 25}, edit: *update, running: {new-leader: 1, new-worker: 2}}
+
+  resized:
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: *pair}, running: {leader: 1, worker: 1}}
+      - {edit: {serve: {leaderWorkerTemplate.size: 3}}, running: {leader: 1, worker: 2}}
+      - {edit: {serve: {leaderWorkerTemplate.size: 2}}, running: {leader: 1, worker: 1}}
+
+  resized-without-room:
+    nodes: {a1: 2}
+    steps:
+      - {create: {serve: {kind: LeaderWorkerSet, spec: {leaderWorkerTemplate: {<<: *group, size: 1}}}}, running: {leader: 1}}
+      - {edit: {serve: {leaderWorkerTemplate.size: 3}}, pending: {leader: 1, worker: 2}}
+      - {add: {a2: 1}, running: {leader: 1, worker: 2}}
+
+  lost-node:
+    nodes: {a1: 1, a2: 1}
+    steps:
+      - {create: {serve: *pair}, running: {leader: 1, worker: 1}}
+      - {add: {a3: 1}, lose: [a2], running: {leader: 1, worker: 1}, nodes: {serve-*: [a1, a3]}}
+
+  preempted:
+    devices: extended
+    nodes: {a1: 4}
+    steps:
+      - {create: {serve: *pairs}, running: {leader: 2, worker: 2}}
+      - pods: *urgent
+        evicts: {leader: 1, worker: 1}
+        running: {urgent: 1, leader: 1, worker: 1}
+        pending: {leader: 1, worker: 1}
+      - {delete: [urgent], keeps: [serve-*], running: {leader: 2, worker: 2}}
+
+  preempted-in-stages:
+    nodes: {a1: 3}
+    steps:
+      - {create: {serve: *staged}, running: {leader: 1, worker: 2}}
+      - {pods: *urgent, evicts: {leader: 1, worker: 2}, running: {urgent: 1}, pending: {leader: 1}}
+      - {delete: [urgent], running: {leader: 1, worker: 2}}
+
+  moved:
+    nodes: {a1: 2, a2: 2}
+    queues: {other: {quota: 0}}
+    steps:
+      - {pods: {filler-a: {node: a1}, filler-b: {node: a2}}, running: {filler-a: 1, filler-b: 1}}
+      - {create: {serve: *pair}, running: {filler-a: 1, filler-b: 1, leader: 1, worker: 1}}
+      - {delete: [filler-*], running: {leader: 1, worker: 1}}
+      - {pods: {big: {gpus: 2, queue: other}}, evicts: {leader: 1, worker: 1}, running: {leader: 1, worker: 1, big: 1}}
