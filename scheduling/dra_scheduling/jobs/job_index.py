@@ -31,11 +31,12 @@ from dra_scheduling.jobs.membership import (
 )
 from dra_scheduling.jobs.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owner_kinds import is_vital
-from dra_scheduling.jobs.pod_replacements import replacement_of, seconds_until_replaced
+from dra_scheduling.jobs.pod_replacements import controlling_job, replacement_of, seconds_until_replaced
 from dra_scheduling.jobs.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.siblings import Siblings
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
+from dra_scheduling.jobs.time_terms import TimeTerms
 from dra_scheduling.jobs.workload_lives import WorkloadLives
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
@@ -192,6 +193,14 @@ class JobIndex:
         times = [when for pod in self.placed(job) if (when := seconds_of(pod.status.start_time))] or [0.0]
         # The group's owner can write its time, and must not extend a min-runtime with that.
         return min(max(seconds_of(job.last_start), min(times)), max(times))
+
+    def owner_times(self, pod: Pod) -> TimeTerms:
+        """Return what the owners of a pod say about its run."""
+        return self._owners.times(pod)
+
+    def batch_job_of(self, pod: Pod) -> BatchJob | None:
+        """Return the Job that controls the pod, if it is known."""
+        return controlling_job(pod, self._lives.batch_jobs)
 
     def comes_back(self, pod: Pod) -> bool:
         """Whether the pod is known to be replaced, at no cost to its workload, if it is evicted."""

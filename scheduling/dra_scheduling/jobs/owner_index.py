@@ -22,6 +22,7 @@ from dra_scheduling.jobs.owner_kinds import (
     parent_of,
 )
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.time_terms import NO_TIMES, TimeTerms, time_terms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
@@ -65,6 +66,7 @@ class _Owner(NamedTuple):
     uid: str
     parent: OwnerReference | None
     terms: OwnerTerms
+    times: TimeTerms
     replicas: int | None = None
 
 
@@ -76,6 +78,7 @@ class _Family(msgspec.Struct):
     pods: set[ObjectKey] = set()
     lineage: Lineage = NO_LINEAGE
     read: frozenset[OwnerKey] = frozenset()
+    times: TimeTerms = NO_TIMES
 
 
 class OwnerIndex:
@@ -99,6 +102,13 @@ class OwnerIndex:
             return NO_LINEAGE
         family = self._families.get((pod.metadata.namespace, controller))
         return self._walk(pod.metadata.namespace, controller)[0] if family is None else family.lineage
+
+    def times(self, pod: Pod) -> TimeTerms:
+        """Return what the owners of a pod say about its run. The lowest owner's estimate wins."""
+        if (family := self._family_of.get(pod.key)) is not None:
+            return family.times
+        controller = pod.metadata.controller
+        return NO_TIMES if controller is None else self._walk(pod.metadata.namespace, controller)[2]
 
     def former_lineage(self, pod: Pod) -> Lineage:
         """Return the lineage of a pod whose controller may have been deleted."""
@@ -152,7 +162,9 @@ class OwnerIndex:
         if meta is None:
             self._owners.pop(name, None)
         else:
-            self._owners[name] = _Owner(meta.uid, parent_of(meta), OwnerTerms.of(meta), replicas)
+            self._owners[name] = _Owner(
+                meta.uid, parent_of(meta), OwnerTerms.of(meta), time_terms(meta.annotations), replicas
+            )
         return self._retrace(name, was_known=was_known)
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
@@ -169,7 +181,8 @@ class OwnerIndex:
             name = OwnerKey(*group_and_kind(owner), key.namespace, owner.name)
             names.add(name)
             self._relayed[key] = name, owner.uid
-            self._relays.setdefault(name, {})[owner.uid] = _Owner(owner.uid, None, OwnerTerms.of(meta))
+            relay = _Owner(owner.uid, None, OwnerTerms.of(meta), time_terms(meta.annotations))
+            self._relays.setdefault(name, {})[owner.uid] = relay
         return [pod for one in sorted(names) for pod in self._retrace(one, was_known=was_known)]
 
     def _retrace(self, name: OwnerKey, *, was_known: bool) -> list[ObjectKey]:
@@ -187,7 +200,7 @@ class OwnerIndex:
 
     def _trace(self, family: _Family) -> None:
         self._unlink(family)
-        family.lineage, family.read = self._walk(family.namespace, family.controller)
+        family.lineage, family.read, family.times = self._walk(family.namespace, family.controller)
         for key in family.read:
             self._readers.setdefault(key, set()).add(family.controller)
 
@@ -197,9 +210,9 @@ class OwnerIndex:
             if not self._readers[key]:
                 del self._readers[key]
 
-    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey]]:
+    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey], TimeTerms]:
         chain: dict[OwnerKey, OwnerReference] = {}
-        terms, unseen, reference = NO_TERMS, None, controller
+        terms, times, unseen, reference = NO_TERMS, NO_TIMES, None, controller
         for _ in range(LONGEST_LINEAGE):
             key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
             chain[key] = reference
@@ -208,7 +221,7 @@ class OwnerIndex:
             if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
                 unseen = reference if key[:2] in AWAITED else None
                 break
-            terms = terms.below(owner.terms)
+            terms, times = terms.below(owner.terms), times.over(owner.times)
             if owner.parent is None:
                 break
             reference = owner.parent
@@ -222,7 +235,7 @@ class OwnerIndex:
             unseen=unseen,
             top=owners[-1],
         )
-        return lineage, frozenset(chain)
+        return lineage, frozenset(chain), times
 
 
 def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:

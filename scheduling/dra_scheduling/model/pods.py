@@ -125,6 +125,7 @@ class PodSpec(Value, frozen=True):
     priority_class_name: str = ""
     preemption_policy: str = ""
     termination_grace_period_seconds: int | None = None
+    active_deadline_seconds: int | None = None
 
 
 class PodCondition(Value, frozen=True):

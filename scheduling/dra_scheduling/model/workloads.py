@@ -91,7 +91,7 @@ class PodFailurePolicy(Value, frozen=True):
 
 
 class BatchJobSpec(Value, frozen=True):
-    """How many pods a Job runs, and how many may fail."""
+    """How many pods a Job runs, how many may fail, and how long it may take."""
 
     parallelism: int = 1
     completions: int | None = None
@@ -99,6 +99,7 @@ class BatchJobSpec(Value, frozen=True):
     backoff_limit: int | None = None
     backoff_limit_per_index: int | None = None
     pod_failure_policy: PodFailurePolicy = PodFailurePolicy()
+    active_deadline_seconds: int | None = None
 
 
 class UncountedPods(Value, frozen=True):
@@ -115,6 +116,7 @@ class BatchJobStatus(Value, frozen=True):
     uncounted_terminated_pods: UncountedPods = UncountedPods()
     conditions: tuple[object, ...] = ()
     """As they were written: one that cannot be read holds nothing, and does not make the Job unusable."""
+    start_time: str = ""
 
     def holds(self, *types: str) -> bool:
         """Whether a condition of one of these types is true."""

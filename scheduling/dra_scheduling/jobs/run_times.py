@@ -1,0 +1,96 @@
+"""How long pods run, and when they end. Times are seconds since 1970.
+
+Nothing is kept here: each answer is read from the pod, its group and its owners, so an edit counts at once.
+"""
+
+import math
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.jobs.job_index import JobIndex
+from dra_scheduling.jobs.time_terms import TimeTerms, time_terms
+from dra_scheduling.model.pods import Pod
+
+
+class ExpectedEnd(NamedTuple):
+    """When a pod ends at the latest (`is_limit`: Kubernetes stops it then), or by its owner's estimate."""
+
+    time: float
+    is_limit: bool
+
+
+class RunTime(NamedTuple):
+    """What is known of the length of a run; the rest is infinite.
+
+    `estimate` and `limit` are seconds from the pod's start. `deadline` is a time: that of a Job runs while it waits.
+    """
+
+    estimate: float = math.inf
+    limit: float = math.inf
+    deadline: float = math.inf
+
+    def end(self, start: float, now: float = -math.inf) -> ExpectedEnd | None:
+        """Return the end of a run from `start`, None if unknown. A limit replaces an estimate that is past at `now`."""
+        latest, expected = min(start + self.limit, self.deadline), start + self.estimate
+        if latest < math.inf and (latest <= expected or expected < now):
+            return ExpectedEnd(latest, is_limit=True)
+        return ExpectedEnd(expected, is_limit=False) if expected < math.inf else None
+
+
+def run_time_of(jobs: JobIndex, pod: Pod) -> RunTime:
+    """Return how long a pod runs, placed or not. The pod's own estimate wins over its group's and its owners'."""
+    terms, limit = _terms(jobs, pod), pod.spec.active_deadline_seconds
+    return RunTime(terms.estimate or math.inf, limit if limit and limit > 0 else math.inf, _deadline(jobs, pod))
+
+
+def start_of(pod: Pod, now: float) -> float:
+    """Return when a placed pod started; `now` until kubelet has reported that."""
+    return min(seconds_of(pod.status.start_time) or now, now)
+
+
+def end_of(jobs: JobIndex, pod: Pod, now: float) -> ExpectedEnd | None:
+    """Return when a placed pod ends, or a pending one if it starts now; None if unknown.
+
+    The time is past for a pod that is overdue. A terminating pod ends with its grace period.
+    """
+    if pod.metadata.is_deleting:
+        return ExpectedEnd(seconds_of(pod.metadata.deletion_timestamp), is_limit=True)
+    return run_time_of(jobs, pod).end(start_of(pod, now), now)
+
+
+def last_end(jobs: JobIndex, pods: Iterable[Pod], now: float) -> ExpectedEnd | None:
+    """Return when the last of these pods ends; None if that is unknown of one, or there are none."""
+    ends: list[ExpectedEnd] = []
+    for pod in pods:
+        if (end := end_of(jobs, pod, now)) is None:
+            return None
+        ends.append(end)
+    return ExpectedEnd(max(ends).time, all(end.is_limit for end in ends)) if ends else None
+
+
+def outlives_estimate_at(jobs: JobIndex, pod: Pod) -> float:
+    """Return from when on the pod has run for longer than its estimate; infinite without one, or before its start."""
+    start = seconds_of(pod.status.start_time)
+    return start + (_terms(jobs, pod).estimate or math.inf) if start else math.inf
+
+
+def work_since(jobs: JobIndex, pod: Pod, now: float) -> float:
+    """Return since when the work of a placed pod would be lost: its last checkpoint, or its start if that is later."""
+    return min(max(start_of(pod, now), _terms(jobs, pod).checkpoint), now)
+
+
+def _terms(jobs: JobIndex, pod: Pod) -> TimeTerms:
+    terms, member = time_terms(pod.metadata.annotations), jobs.membership(pod)
+    if member is not None and (group := jobs.groups.get(member.job)) is not None:
+        terms = terms.over(time_terms(group.metadata.annotations))
+    return terms.over(jobs.owner_times(pod))
+
+
+def _deadline(jobs: JobIndex, pod: Pod) -> float:
+    """Source: `pastActiveDeadline` of the Job controller. It counts from `status.startTime`, unless suspended."""
+    job = jobs.batch_job_of(pod)
+    if job is None or job.spec.active_deadline_seconds is None or job.spec.suspend:
+        return math.inf
+    start = seconds_of(job.status.start_time or pod.metadata.creation_timestamp)
+    return start + job.spec.active_deadline_seconds if start else math.inf
