@@ -1,0 +1,149 @@
+"""A week of a trace of jobs, played through the scheduler and through the reference policies."""
+
+import argparse
+import csv
+import math
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_bench import reference_policies
+from dra_bench.reference_policies import NODE_GPUS, POLICIES
+from dra_bench.report import Table
+from dra_bench.world import Json
+from dra_builders import manifests
+from dra_scheduling.wire import KubernetesObject
+from dra_simulator.complete import complete
+from dra_simulator.job_tables.rows import JobRow
+from dra_simulator.load import Loaded, Manifest
+
+TRACE = "itp-teams.csv"
+JOBS = 2_000
+LOAD = 0.9
+HOUR = 3_600
+LIMITS = tuple(hours * HOUR for hours in (1, 4, 12, 24, 48))
+"""The time limits that a user chooses from. A longer job is cut at the last."""
+CLASS = "gpu.nvidia.com"
+SIZES = {"1 to 4 GPUs": range(1, 5), "8 GPUs": range(8, 9), "32 and more": range(32, 2**20)}
+
+
+class Week(msgspec.Struct, frozen=True):
+    """Jobs, and the number of nodes with eight GPUs that they run on."""
+
+    rows: tuple[JobRow, ...]
+    nodes: int
+
+
+class Figures(msgspec.Struct, frozen=True, kw_only=True):
+    """What a policy made of a week. `waits` has the hours at p50, p99 and the maximum for each of `SIZES`."""
+
+    policy: str
+    use: float
+    waits: dict[str, tuple[float, float, float]]
+
+
+def rows_of(path: Path) -> tuple[JobRow, ...]:
+    """Return the jobs of a trace."""
+    with path.open() as stream:
+        return tuple(
+            JobRow(
+                name=f"job-{number}",
+                submit=float(row["submit_s"]),
+                duration=float(row["duration_s"]),
+                gpus=int(row["gpus"]),
+                queue=row["team"],
+            )
+            for number, row in enumerate(csv.DictReader(stream))
+        )
+
+
+def week_of(
+    trace: Sequence[JobRow], first: int, jobs: int = JOBS, *, queues: bool = False, limits: bool = True, nodes: int = 0
+) -> Week:
+    """Return so many jobs from row `first` on (0 is the first), by default on as many nodes as make the load 0.9."""
+    cut = [replace(row, duration=min(row.duration, LIMITS[-1])) for row in trace[first : first + jobs]]
+    rows = tuple(
+        replace(
+            row,
+            queue=row.queue if queues else "",
+            time_limit=next(limit for limit in LIMITS if limit >= row.duration) if limits else None,
+        )
+        for row in cut
+    )
+    busy = sum(row.gpus * row.duration for row in rows) / max(rows[-1].submit - rows[0].submit, 1)
+    largest = max(reference_policies.shape(row)[0] for row in rows)
+    return Week(rows, nodes or max(round(busy / NODE_GPUS / LOAD), largest))
+
+
+def cluster_of(week: Week) -> Iterator[Json]:
+    """Yield the nodes, and a Queue for each team whose quota is its part of the GPU hours."""
+    yield manifests.device_class(CLASS, f'device.driver == "{CLASS}"')
+    for number in range(week.nodes):
+        name = f"node-{number:03d}"
+        yield manifests.node(name, resources={"cpu": "128", "memory": "1Ti"})
+        devices = [{"name": f"gpu-{index}"} for index in range(NODE_GPUS)]
+        yield manifests.resource_slice(name, driver=CLASS, pool=manifests.pool(name), devices=devices, nodeName=name)
+    work: Counter[str] = Counter()
+    for row in week.rows:
+        work[row.queue] += row.gpus * row.duration
+    for team in sorted(filter(None, work)):
+        quota = round(week.nodes * NODE_GPUS * work[team] / work.total())
+        spec = {"resources": {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}}
+        yield {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": team}, "spec": spec}
+
+
+def objects_of(week: Week) -> tuple[KubernetesObject, ...]:
+    """Return the cluster of the week as `dra simulate` reads it."""
+    world = complete(Loaded(manifests=tuple(Manifest(file="week", raw=raw) for raw in cluster_of(week))))
+    if world.problems:
+        raise RuntimeError(str(world.problems[0]))
+    return world.objects
+
+
+def waits_by_size(rows: Sequence[JobRow], waits: Sequence[float]) -> dict[str, tuple[float, float, float]]:
+    """Return the hours at p50, p99 and the maximum, for each size that has jobs."""
+    found = {}
+    for size, gpus in SIZES.items():
+        if hours := sorted(wait / HOUR for row, wait in zip(rows, waits, strict=True) if row.gpus in gpus):
+            found[size] = (hours[len(hours) // 2], hours[len(hours) * 99 // 100], hours[-1])
+    return found
+
+
+def reference(week: Week, policy: str) -> Figures:
+    """Return the figures of one of `POLICIES`."""
+    made = reference_policies.schedule(week.rows, week.nodes, POLICIES[policy])
+    return Figures(policy=policy, use=made.use, waits=waits_by_size(week.rows, made.waits))
+
+
+def table(results: Sequence[Figures]) -> Table:
+    """Return one row a policy."""
+    return Table(("policy", "use, %", *SIZES), tuple(map(cells, results)))
+
+
+def cells(one: Figures) -> tuple[str, ...]:
+    """Return the row of one policy."""
+    waits = ("/".join(f"{hours:.1f}" for hours in one.waits.get(size, ())) for size in SIZES)
+    return (one.policy, "" if math.isnan(one.use) else f"{one.use:.1f}", *waits)
+
+
+def main() -> None:
+    """Print the figures of one week."""
+    parser = argparse.ArgumentParser(prog="python -m dra_bench.weeks", description=__doc__)
+    parser.add_argument("traces", type=Path, help=f"the folder of {TRACE}, or a table of jobs")
+    parser.add_argument("--row", type=int, default=0, help="the first job of the week")
+    parser.add_argument("--jobs", type=int, default=JOBS)
+    parser.add_argument("--nodes", type=int, default=0, help="by default as many as make the load 0.9")
+    parser.add_argument("--queues", action="store_true", help="give each team a Queue")
+    parser.add_argument("--no-limits", action="store_true", help="give the jobs no time limits")
+    given = parser.parse_args()
+    trace = rows_of(given.traces / TRACE if given.traces.is_dir() else given.traces)
+    week = week_of(trace, given.row, given.jobs, queues=given.queues, limits=not given.no_limits, nodes=given.nodes)
+    print(f"{len(week.rows)} jobs on {week.nodes} nodes; waits in hours as p50/p99/max\n")
+    print(table([reference(week, policy) for policy in POLICIES]).markdown())
+
+
+if __name__ == "__main__":
+    main()
