@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from dra_deprecated.old_members import OldAttribute, as_names, old_arguments
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.journal import Journal
-from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.mappings import exchange, move_member
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
@@ -120,6 +120,7 @@ class Cluster:
         self.queues = QueueTree()
         self.nodes: dict[str, NodeState] = {}
         self._by_machine: dict[str, set[str]] = {}
+        self._by_owner: dict[str, set[str]] = {}
         self.namespaces: dict[str, Namespace] = {}
         self.claims = ClaimBook(self.ledger, self.pools, self.changes)
         self.volumes = VolumeBook(self.changes)
@@ -207,8 +208,10 @@ class Cluster:
         """Return the node that a NodeClaim has become, which is there before the NodeClaim names it."""
         if claim.status.node_name:
             return self.nodes.get(claim.status.node_name)
-        names = self._by_machine.get(claim.status.provider_id, set())
-        return next((self.nodes[name] for name in sorted(names) if name in self.nodes), None)
+        # The watch of nodes may be so far ahead that the NodeClaim does not even show its machine.
+        machine = claim.status.provider_id
+        names = self._by_machine.get(machine) if machine else self._by_owner.get(claim.name)
+        return self.nodes[min(names)] if names else None
 
     def nodes_made_for(self, pod: Pod) -> Iterator[tuple[NodeClaim, NodeState]]:
         """Yield the NodeClaims that name the pod and have become nodes, with these."""
@@ -290,11 +293,7 @@ class Cluster:
         self._images.apply(node)
         self.charges.touch_node(node.name, node)
         state = self.nodes.get(node.name)
-        if state is None or state.node.spec.provider_id != node.spec.provider_id:
-            if state is not None:
-                self._leave_machine(state.node)
-            if node.spec.provider_id:
-                self._by_machine.setdefault(node.spec.provider_id, set()).add(node.name)
+        self._link_node(node.name, None if state is None else state.node, node)
         if state is None:
             self.nodes[node.name] = NodeState(node, self.placements.charges_on(node.name))
             self._held_room.node_added(node.name)
@@ -314,7 +313,7 @@ class Cluster:
         self.charges.touch_node(key.name, None)
         state = self.nodes.pop(key.name, None)
         if state is not None:
-            self._leave_machine(state.node)
+            self._link_node(key.name, state.node, None)
             self.placements.let_go(key.name)
             self._images.remove(key.name)
             self.pools.forget_node(key.name)
@@ -337,11 +336,11 @@ class Cluster:
                 change |= self._apply_node(node)
         return change
 
-    def _leave_machine(self, node: Node) -> None:
-        names = self._by_machine.get(node.spec.provider_id, set())
-        names.discard(node.name)
-        if not names:
-            self._by_machine.pop(node.spec.provider_id, None)
+    def _link_node(self, name: str, before: Node | None, now: Node | None) -> None:
+        machines = (None if one is None else one.spec.provider_id for one in (before, now))
+        owners = (None if one is None else one.node_claim for one in (before, now))
+        move_member(self._by_machine, name, *machines)
+        move_member(self._by_owner, name, *owners)
 
     def _apply_namespace(self, namespace: Namespace) -> ClusterEvent:
         before = self.namespaces.get(namespace.metadata.name)

@@ -146,6 +146,8 @@ class SchedulingQueue:
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""
         for uid in list(self._by_node_claim.get(node_claim, ())):
+            # The node's devices may be seen after it, and a pause then would leave them to another pod.
+            self._entries[uid].tries = 0
             self._make_ready(uid, self._entries[uid], now)
 
     def retry(self, pods: Iterable[Pod], now: float) -> None:

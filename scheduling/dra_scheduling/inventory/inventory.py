@@ -261,9 +261,11 @@ class Inventory:
         return tuple(self.claims[name] for name in sorted(names)) if names else ()
 
     def claims_of_node(self, node: Node) -> tuple[str, ...]:
-        """Return the names of the NodeClaims that say that they are this node, or its machine."""
+        """Return the names of the NodeClaims that say that they are this node or its machine, or that own it."""
         machine = self._by_machine.get(node.spec.provider_id, ())
-        return tuple(dict.fromkeys((*self._by_node.get(node.name, ()), *machine)))
+        owner = self.claims.get(node.node_claim)
+        unlaunched = (owner.name,) if owner is not None and not owner.status.provider_id else ()
+        return tuple(dict.fromkeys((*self._by_node.get(node.name, ()), *machine, *unlaunched)))
 
     def _apply_pool(self, pool: NodePool) -> ClusterEvent:
         before = self._pools.get(pool.name)

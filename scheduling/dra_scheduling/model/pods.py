@@ -327,6 +327,11 @@ class Node(Value, frozen=True):
         return None
 
     @property
+    def node_claim(self) -> str:
+        """The name of the NodeClaim that owns it since its registration, if any."""
+        return next((one.name for one in self.metadata.owner_references if one.kind == "NodeClaim"), "")
+
+    @property
     def is_being_set_up(self) -> bool:
         """Whether it was made for a NodeClaim and is not initialized yet: what it publishes does not count so far."""
         labels = self.metadata.labels
