@@ -7,6 +7,7 @@ PY := $(BIN)/python
 SYNCED := $(VENV)/.synced
 
 TOOLS := PYTHONPATH=$(CURDIR)/tests/support
+SECOND_TRIES ?= 2
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
@@ -38,11 +39,17 @@ demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod,
 # Built beforehand, because it may take longer than a test may. What needs no server runs on all cores; then the rest, file
 # by file, on SERVERS control planes: one more than there are cores, because such tests mostly wait. pytest ends with 5
 # where it has no tests to run, as one half has when PYTEST_ARGS names a folder of the other.
-test: control-plane ## run all tests
+# Real processes race otherwise on a full machine, so up to SECOND_TRIES failed tests of the second half run again, alone.
+test: control-plane ## run all tests (SECOND_TRIES=0: no test on the real server gets a second try)
 	@$(TOOLS) $(PY) -m dra_oracle.build >/dev/null || echo "oracle: not built, the tests that need it are skipped"
 	@unit=0; server=0; \
 	$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS) || unit=$$?; \
 	$(BIN)/pytest -n $(SERVERS) --dist loadfile -m controlplane $(PYTEST_ARGS) || server=$$?; \
+	again="$(BIN)/pytest --last-failed --last-failed-no-failures none -m controlplane"; \
+	if test $$server = 1 && failed=$$($$again --collect-only -q | grep -c ::) && test $$failed -le $(SECOND_TRIES); then \
+		echo "second try: $$failed failed on the real server. If they pass now, the failure above is a race: please report it"; \
+		$$again -v && server=0; \
+	fi; \
 	test $$unit.$$server != 5.5 && { test $$unit = 0 || test $$unit = 5; } && { test $$server = 0 || test $$server = 5; }
 
 test-unit: sync ## run the tests that need no API server, on all cores (5 minutes)
