@@ -35,6 +35,7 @@ from dra_scheduling.jobs.owner_kinds import (
     owner_kind,
 )
 from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.time_terms import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.formats import versioned
 from dra_scheduling.model.ids import ObjectKey
@@ -46,7 +47,7 @@ from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as, write_value
 
 NEVER_STALE = "-1s"
-DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION)
+DERIVED_ANNOTATIONS = (SEGMENTS_ANNOTATION, DESCRIPTION_ANNOTATION, *RELAYED_TIMES)
 _EDITED = 2
 LONGEST_DESCRIPTION = 200_000
 """The annotations of an object may have 256 KiB together."""
@@ -197,8 +198,8 @@ class PodGrouper:
         """Return the PodGroup as it should be; None if it is not wanted, or its workload is not known."""
         if key in self._relayed:
             labels = MANAGED_BY | _terms_of(self._chain(key)).relayed_labels
-            owners = (self._relayed[key],)
-            return PodGroup(ObjectMeta(name=key.name, namespace=key.namespace, labels=labels, owner_references=owners))
+            meta = ObjectMeta(name=key.name, namespace=key.namespace, owner_references=(self._relayed[key],))
+            return PodGroup(replace(meta, labels=labels, annotations=_times_of(self._chain(key)).relayed))
         try:
             return self._of_pods(key, self._wanted[key]) if key in self._wanted else None
         except UngroupableError as error:
@@ -289,12 +290,12 @@ class PodGrouper:
             shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         named = class_name(first, terms, default) or first.spec.priority_class_name
-        return _pod_group(key, owner, shape, replace(terms, priority_class=named))
+        return _pod_group(key, owner, shape, replace(terms, priority_class=named), _times_of(chain))
 
 
 def is_empty_relay(group: PodGroup) -> bool:
-    """Whether the group is the relay of an owner without labels. It is not created, but one that exists is emptied."""
-    return is_relay(group.metadata) and group.metadata.labels == MANAGED_BY
+    """Whether the group is the relay of an owner without terms. It is not created, but one that exists is emptied."""
+    return is_relay(group.metadata) and group.metadata.labels == MANAGED_BY and not group.metadata.annotations
 
 
 def updated(stored: PodGroup, wanted: PodGroup) -> PodGroup:
@@ -312,6 +313,15 @@ def updated(stored: PodGroup, wanted: PodGroup) -> PodGroup:
 
 def _terms_of(chain: Iterable[CustomWorkload]) -> OwnerTerms:
     return reduce(OwnerTerms.below, (OwnerTerms.of(one.metadata) for one in chain), NO_TERMS)
+
+
+def _times_of(chain: Iterable[CustomWorkload]) -> TimeTerms:
+    found = NO_TIMES
+    for one in chain:
+        policy = one.spec.run_policy
+        deadline = deadline_terms(policy.active_deadline_seconds, one.status.start_time, is_suspended=policy.suspend)
+        found = found.over(time_terms(one.metadata.annotations)).over(deadline)
+    return found
 
 
 def _inherited(terms: OwnerTerms) -> OwnerTerms:
@@ -338,11 +348,11 @@ def _text_of(description: Description) -> str | None:
     raise UngroupableError(f"the description of its {len(bare.parts)} parts does not fit into an annotation")
 
 
-def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms) -> PodGroup:
+def _pod_group(key: JobKey, owner: OwnerReference, shape: GangShape, terms: OwnerTerms, times: TimeTerms) -> PodGroup:
     for text in (terms.preemption_delay, terms.staleness_grace):
         if text and duration_of(text) is None:
             raise UngroupableError(f'an annotation has "{text[:40]}" in place of a duration such as 90s')
-    annotations = {SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {}
+    annotations = times.relayed | ({SEGMENTS_ANNOTATION: ",".join(map(str, shape.segments))} if shape.segments else {})
     if (description := _text_of(shape.description)) is not None:
         annotations[DESCRIPTION_ANNOTATION] = description
     metadata = ObjectMeta(

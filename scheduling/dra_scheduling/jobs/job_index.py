@@ -31,12 +31,12 @@ from dra_scheduling.jobs.membership import (
 )
 from dra_scheduling.jobs.owner_index import Lineage, OwnerIndex, OwnerKey
 from dra_scheduling.jobs.owner_kinds import is_vital
-from dra_scheduling.jobs.pod_replacements import controlling_job, replacement_of, seconds_until_replaced
+from dra_scheduling.jobs.pod_replacements import replacement_of, seconds_until_replaced
 from dra_scheduling.jobs.raised_minimums import RaisedMinimums
 from dra_scheduling.jobs.siblings import Siblings
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
-from dra_scheduling.jobs.time_terms import TimeTerms
+from dra_scheduling.jobs.time_terms import TimeTerms, deadline_terms, time_terms
 from dra_scheduling.jobs.workload_lives import WorkloadLives
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.ids import ObjectKey
@@ -69,7 +69,7 @@ class JobIndex:
 
     def __init__(self, placements: Commitments, grouping: Grouping = Grouping.SNAPSHOT) -> None:
         self._grouping = grouping
-        self._owners = OwnerIndex(self._keep_queues)
+        self._owners = OwnerIndex(self._keep_queues, placements.touch_nodes_of)
         self.kept_queues = KeptQueues()
         self._lives = WorkloadLives(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
@@ -197,10 +197,6 @@ class JobIndex:
     def owner_times(self, pod: Pod) -> TimeTerms:
         """Return what the owners of a pod say about its run."""
         return self._owners.times(pod)
-
-    def batch_job_of(self, pod: Pod) -> BatchJob | None:
-        """Return the Job that controls the pod, if it is known."""
-        return controlling_job(pod, self._lives.batch_jobs)
 
     def comes_back(self, pod: Pod) -> bool:
         """Whether the pod is known to be replaced, at no cost to its workload, if it is evicted."""
@@ -339,16 +335,31 @@ class JobIndex:
         """Take over a relay or a job. An edit of its owner references turns one into the other."""
         relay, group = (value.metadata, None) if value and is_relay(value.metadata) else (None, value)
         self._regroup(self._pods(self._owners.set_relay(key, relay or queue_relay(group))))
-        if exchange(self.groups, JobKey(*key), group) or group:
+        if self._exchange_group(JobKey(*key), group) or group:
             job = job_of_group(group) if group else None
             is_new = self._lives.set_group(JobKey(*key), group, job)
             self.set_job(JobKey(*key), job)
             if is_new:
                 self._touch(JobKey(*key))
 
+    def _exchange_group(
+        self, key: JobKey, group: PodGroup | KubernetesGroup | None
+    ) -> PodGroup | KubernetesGroup | None:
+        before = exchange(self.groups, key, group)
+        old, new = (time_terms(one.metadata.annotations if one else {}) for one in (before, group))
+        if old != new:
+            self._placements.touch_nodes_of(self._members.get(key, ()))
+        return before
+
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
         self._lived(self._lives.set_batch_job(key, job), is_by_job=True)
-        self.set_owner(BatchJob, key, job.metadata if job else None)
+        if job is None:
+            self.set_owner(BatchJob, key, None)
+            return
+        deadline = deadline_terms(
+            job.spec.active_deadline_seconds, job.status.start_time, is_suspended=job.spec.suspend
+        )
+        self._regroup(self._pods(self._owners.set_owner(BatchJob, key, job.metadata, deadline=deadline)))
 
     def _lived(self, changed: Mapping[JobKey, bool], *, is_by_job: bool = False) -> None:
         """Follow changes of rosters. Those of a Job can complete a minimum without any change of a pod."""
@@ -389,7 +400,7 @@ class JobIndex:
         return replacement_of(pod, self._lives.batch_jobs, stages, place, is_lost=is_lost)
 
     def _set_kubernetes_group(self, key: JobKey, group: KubernetesGroup | None) -> None:
-        exchange(self.groups, key, group)
+        self._exchange_group(key, group)
         before = self.kubernetes.root_of(key)
         if self.kubernetes.set_group(key, group):
             self._describe((key, before))

@@ -84,9 +84,16 @@ class _Family(msgspec.Struct):
 class OwnerIndex:
     """Owners, and the pods below each. Objects may arrive in any order."""
 
-    def __init__(self, on_edit: Callable[[Iterable[ObjectKey], Lineage], object] = lambda _pods, _before: None) -> None:
-        """`on_edit` gets the pods whose lineage an edit or a deletion has changed, and the lineage before."""
-        self._on_edit = on_edit
+    def __init__(
+        self,
+        on_edit: Callable[[Iterable[ObjectKey], Lineage], object] = lambda _pods, _before: None,
+        on_times: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None,
+    ) -> None:
+        """`on_edit` gets the pods whose lineage an edit or a deletion has changed, and the lineage before.
+
+        `on_times` gets the pods whose `times` have changed.
+        """
+        self._on_edit, self._on_times = on_edit, on_times
         self._owners: dict[OwnerKey, _Owner] = {}
         self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
         """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
@@ -154,7 +161,12 @@ class OwnerIndex:
         return None if owner is None or owner.replicas is None else (key, owner.replicas)
 
     def set_owner(
-        self, kind: type[OwnerObject], key: ObjectKey, meta: ObjectMeta | None, replicas: int | None = None
+        self,
+        kind: type[OwnerObject],
+        key: ObjectKey,
+        meta: ObjectMeta | None,
+        replicas: int | None = None,
+        deadline: TimeTerms = NO_TIMES,
     ) -> list[ObjectKey]:
         """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
         name = OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key)
@@ -162,9 +174,8 @@ class OwnerIndex:
         if meta is None:
             self._owners.pop(name, None)
         else:
-            self._owners[name] = _Owner(
-                meta.uid, parent_of(meta), OwnerTerms.of(meta), time_terms(meta.annotations), replicas
-            )
+            times = time_terms(meta.annotations).over(deadline)
+            self._owners[name] = _Owner(meta.uid, parent_of(meta), OwnerTerms.of(meta), times, replicas)
         return self._retrace(name, was_known=was_known)
 
     def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
@@ -189,8 +200,10 @@ class OwnerIndex:
         changed: list[ObjectKey] = []
         for controller in tuple(self._readers.get(name, ())):
             family = self._families[name.namespace, controller]
-            before = family.lineage
+            before, times = family.lineage, family.times
             self._trace(family)
+            if family.times != times:
+                self._on_times(family.pods)
             if family.lineage != before:
                 changed += family.pods
                 # An owner that is seen late only completes the picture.

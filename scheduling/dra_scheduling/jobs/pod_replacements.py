@@ -33,7 +33,7 @@ def replacement_of(
 
 def seconds_until_replaced(pod: Pod, jobs: BatchJobs) -> float:
     """Return how long the pod's controller may wait before it creates a replacement."""
-    job = controlling_job(pod, jobs)
+    job = _job_of(pod, jobs)
     return 0.0 if job is None else backoff_seconds(job, pod)
 
 
@@ -41,13 +41,12 @@ def _by_controller(pod: Pod, jobs: BatchJobs, *, is_lost: bool) -> Replacement:
     family, owner = labelled_family(pod.metadata), pod.metadata.controller
     if family is not None and (said := family.replacement(pod)) is not None:
         return said
-    if (job := controlling_job(pod, jobs)) is not None:
+    if (job := _job_of(pod, jobs)) is not None:
         return replacement_by(job, pod, is_lost=is_lost)
     return Replacement.NONE if owner is None else owner_kind(owner).replacement
 
 
-def controlling_job(pod: Pod, jobs: BatchJobs) -> BatchJob | None:
-    """Return the Job that controls the pod, if it is known."""
+def _job_of(pod: Pod, jobs: BatchJobs) -> BatchJob | None:
     owner = pod.metadata.controller
     if owner is None or owner_kind(owner) is not JOB:
         return None

@@ -41,7 +41,7 @@ class RunTime(NamedTuple):
 def run_time_of(jobs: JobIndex, pod: Pod) -> RunTime:
     """Return how long a pod runs, placed or not. The pod's own estimate wins over its group's and its owners'."""
     terms, limit = _terms(jobs, pod), pod.spec.active_deadline_seconds
-    return RunTime(terms.estimate or math.inf, limit if limit and limit > 0 else math.inf, _deadline(jobs, pod))
+    return RunTime(terms.estimate or math.inf, min(limit or math.inf, terms.limit), terms.deadline)
 
 
 def start_of(pod: Pod, now: float) -> float:
@@ -85,12 +85,3 @@ def _terms(jobs: JobIndex, pod: Pod) -> TimeTerms:
     if member is not None and (group := jobs.groups.get(member.job)) is not None:
         terms = terms.over(time_terms(group.metadata.annotations))
     return terms.over(jobs.owner_times(pod))
-
-
-def _deadline(jobs: JobIndex, pod: Pod) -> float:
-    """Source: `pastActiveDeadline` of the Job controller. It counts from `status.startTime`, unless suspended."""
-    job = jobs.batch_job_of(pod)
-    if job is None or job.spec.active_deadline_seconds is None or job.spec.suspend:
-        return math.inf
-    start = seconds_of(job.status.start_time or pod.metadata.creation_timestamp)
-    return start + job.spec.active_deadline_seconds if start else math.inf

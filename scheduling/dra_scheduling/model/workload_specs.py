@@ -106,6 +106,7 @@ class KubeflowRunPolicy(Value, frozen=True):
     scheduling_policy: KubeflowScheduling = KubeflowScheduling()
     backoff_limit: int | None = None
     suspend: bool = False
+    active_deadline_seconds: int | None = None
 
 
 class ElasticPolicy(Value, frozen=True):
@@ -207,12 +208,13 @@ class WorkloadCondition(Value, frozen=True):
 
 
 class CustomWorkloadStatus(Value, frozen=True):
-    """The conditions of any kind, and the counters of a JobSet."""
+    """The conditions of any kind, the counters of a JobSet, and the start of a job of Kubeflow."""
 
     conditions: tuple[WorkloadCondition, ...] = ()
     replicated_jobs_status: tuple[ReplicatedJobStatus, ...] = ()
     restarts: int = 0
     restarts_count_towards_max: int = 0
+    start_time: str = ""
 
 
 class CustomWorkload(Value, frozen=True):

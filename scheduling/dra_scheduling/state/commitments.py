@@ -7,7 +7,7 @@ nothing is free in between.
 A nominated pod takes room and devices in the same way, but stays pending. Every change of a plan is in the journal.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 
 import msgspec
 
@@ -142,6 +142,12 @@ class Commitments:
         """Return the pods that take room on a node, bound or not, in scheduling order."""
         pods = (self.pods[self._key_of[uid]] for uid in self._by_node.get(node, ()))
         return tuple(sorted(pods, key=lambda pod: pod.rank))
+
+    def touch_nodes_of(self, pods: Iterable[ObjectKey]) -> None:
+        """Call the `node_watchers` for pods of which a group or an owner says something new."""
+        for commitment in filter(None, map(self._commitments.get, pods)):
+            for watcher in self.node_watchers:
+                watcher(commitment.node)
 
     def apply_pod(self, pod: Pod) -> ClusterEvent:
         """Take over a pod's state; a pod of the same name with another uid is another pod."""

@@ -24,7 +24,7 @@ from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.check.findings import Remarks, error, warning
-from dra_simulator.check.job_metadata import priority_class_remarks
+from dra_simulator.check.job_metadata import priority_class_remarks, time_remarks
 from dra_simulator.complete import World
 
 SHOWN = 3
@@ -54,6 +54,7 @@ class GroupChecks:
             for number, level in enumerate(value.spec.levels):
                 yield from self._label_remarks([level.node_label], f"$.spec.levels[{number}].nodeLabel")
         elif isinstance(value, PodGroup | KubernetesGroup):
+            yield from time_remarks(value.metadata)
             if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
                 yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
             job = self.jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))

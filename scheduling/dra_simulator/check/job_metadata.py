@@ -10,6 +10,7 @@ from functools import lru_cache
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.owner_terms import ANNOTATION_FIELDS, LABEL_FIELDS
+from dra_scheduling.jobs.time_terms import TIME_ANNOTATIONS, time_problems
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.podgroups import (
     NON_PREEMPTIBLE,
@@ -26,7 +27,7 @@ SIMILARITY = 0.9
 """High, because all of KAI's keys share a prefix, also those that are not read here."""
 FIELDS = {
     "labels": {**LABEL_FIELDS, SUBGROUP_LABEL: "subgroup"},
-    "annotations": {**ANNOTATION_FIELDS, POD_GROUP_ANNOTATION: "group"},
+    "annotations": {**ANNOTATION_FIELDS, POD_GROUP_ANNOTATION: "group", **dict.fromkeys(TIME_ANNOTATIONS, "time")},
 }
 PLACES = {key: place for place, fields in FIELDS.items() for key in fields if key != "project"}
 """Where each key belongs. `project` is too common a word to be taken for a mistake."""
@@ -51,6 +52,13 @@ def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
                 yield from _value_remarks(FIELDS[place][key], value, path, classes)
             elif (meant := _meant_by(key)) and meant not in written[PLACES[meant]]:
                 yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
+    yield from time_remarks(meta)
+
+
+def time_remarks(meta: ObjectMeta) -> Remarks:
+    """Yield the run times and checkpoints that cannot be read."""
+    for key, problem in time_problems(meta.annotations):
+        yield warning(f'$.metadata.annotations["{key}"]', problem)
 
 
 def priority_class_remarks(name: str, path: str, classes: Collection[str]) -> Remarks:
