@@ -90,7 +90,7 @@ def cluster_of(week: Week) -> Iterator[Json]:
     for row in week.rows:
         work[row.queue] += row.gpus * row.duration
     for team in sorted(filter(None, work)):
-        quota = round(week.nodes * NODE_GPUS * work[team] / work.total())
+        quota = int(week.nodes * NODE_GPUS * work[team] / work.total())
         spec = {"resources": {"gpu": {"quota": quota, "limit": -1, "overQuotaWeight": 1}}}
         yield {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": team}, "spec": spec}
 
