@@ -1,6 +1,6 @@
 """The objects and the clock of a simulation, and what binder, kubelets and the claim controller write there."""
 
-from typing import cast
+from typing import Protocol, cast
 
 from msgspec.structs import replace
 
@@ -23,6 +23,13 @@ from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.identity import T, owned_by, uid_of, with_uid
 
 
+class ObjectWatcher(Protocol):
+    """Follows the objects of a simulation."""
+
+    def __call__(self, value: KubernetesObject, *, exists: bool) -> None:
+        """Take note of an object that was stored or deleted. The scheduler has seen that already."""
+
+
 class SimulatedApi:
     """Stores objects, and shows every change to the scheduler at once. `time` is in seconds since 1970."""
 
@@ -33,6 +40,7 @@ class SimulatedApi:
         self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
         self._held: dict[str, set[ObjectKey]] = {}
         """By pod UID, the claims that have named it as their consumer or owner."""
+        self.watchers: list[ObjectWatcher] = []
 
     def get(self, kind: type[T], key: ObjectKey) -> T | None:
         """Return the object of that name."""
@@ -48,11 +56,17 @@ class SimulatedApi:
         for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
             self._held.setdefault(uid, set()).add(key_of(value))
         self._scheduler.observe(ObjectChanged(value), self.time)
+        for watcher in self.watchers:
+            watcher(value, exists=True)
 
     def remove(self, value: KubernetesObject) -> None:
         """Delete an object."""
         self.objects.pop((type(value), key_of(value)), None)
+        if isinstance(value, Pod):
+            self._held.pop(value.metadata.uid, None)
         self._scheduler.observe(ObjectRemoved(value), self.time)
+        for watcher in self.watchers:
+            watcher(value, exists=False)
 
     def write_request(self, assignment: Assignment) -> BindRequest:
         """Return the stored BindRequest of a decision, which replaces the pod's last one."""

@@ -6,7 +6,7 @@ when nothing changes any more.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from math import inf
 from typing import Protocol
 
@@ -24,9 +24,10 @@ from dra_scheduling.cycle.events import (
 )
 from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.reporter import SilentReporter
+from dra_scheduling.cycle.reporter import CycleReporter, SilentReporter
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.disruption import Step
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.holds import HoldSet
@@ -40,7 +41,7 @@ from dra_scheduling.wire import KubernetesObject
 from dra_simulator.eviction_rows import VictimChoice, choice_of
 from dra_simulator.launch.simulated_api import SimulatedApi
 from dra_simulator.launch.simulated_evictions import SimulatedEvictions
-from dra_simulator.launch.simulated_provider import Provider
+from dra_simulator.launch.simulated_provider import Arrival, Provider
 
 PLANS = PlanSettings(idle_seconds=0.5)
 """Files hold everything at once, so a batch is closed before any pod is tried for the second time."""
@@ -122,6 +123,10 @@ class _Reporter(SilentReporter):
         raise error
 
 
+def _scheduler_of_files(settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
+    return Scheduler(replace(settings, cooldown_seconds=COOLDOWN_SECONDS, plan=PLANS), reporter=reporter)
+
+
 class SimulatedCluster:
     """The objects of some files with a scheduling loop, and what it has decided so far, by pod.
 
@@ -134,16 +139,19 @@ class SimulatedCluster:
         settings: SchedulerSettings,
         watchers: Sequence[Watcher],
         now: str,
+        scheduler_of: Callable[[SchedulerSettings, CycleReporter], Scheduler] = _scheduler_of_files,
     ) -> None:
         self._reporter = _Reporter(watchers, now)
-        settings = replace(settings, cooldown_seconds=COOLDOWN_SECONDS, plan=PLANS)
-        self._scheduler = Scheduler(settings, reporter=self._reporter)
+        self._scheduler = scheduler_of(settings, self._reporter)
         self._reporter.cluster = self.cluster = self._scheduler.cluster
         self.start = max(seconds_of(now) - PLANS.idle_seconds, 0.0)
         self.api = SimulatedApi(self._scheduler, self.start)
         self.evictions = SimulatedEvictions(self.api)
         self.choices = self._reporter.choices
         self._is_binding = False
+        self._idle = 0
+        self.disrupt: Callable[[Sequence[Step]], None] | None = None
+        """Makes the writes that remove nodes, where the settings ask for them."""
         for value in objects:
             self.api.put(value)
         self._scheduler.observe(LeadershipChanged(is_leading=True), self.api.time)
@@ -176,18 +184,25 @@ class SimulatedCluster:
 
     def run_for(self, seconds: float) -> float:
         """Let so many seconds pass, in which pods are bound and evicted; return when the next grace period ends."""
-        self._is_binding = True
         api = self.api
-        end, idle = api.time + max(seconds, PLANS.idle_seconds), 0
+        end = api.time + max(seconds, PLANS.idle_seconds)
         while True:
-            while (when := self._scheduler.next_time()) is not None and when <= api.time and idle <= self._most_idle:
-                idle = 0 if self._decide() else idle + 1
-            due, when = self.evictions.advance(), self._scheduler.next_time()
-            following = due if when is None or idle > self._most_idle else min(due, when)
-            idle = 0 if following > api.time else idle
+            following, due = self.turn()
             api.time = min(max(api.time, following), end)
             if following > end:
                 return due
+
+    def turn(self) -> tuple[float, float]:
+        """Decide, bind and evict what is due; return when there is more to do, and when the next grace period ends."""
+        self._is_binding = True
+        now = self.api.time
+        while (when := self._scheduler.next_time()) is not None and when <= now and self._idle <= self._most_idle:
+            self._idle = 0 if self._decide() else self._idle + 1
+        due, when = self.evictions.advance(), self._scheduler.next_time()
+        following = due if when is None or self._idle > self._most_idle else min(due, when)
+        if following > now:
+            self._idle = 0
+        return following, due
 
     def settle(self) -> None:
         """Let time pass until no pod terminates, and none has been evicted for a while."""
@@ -208,16 +223,20 @@ class SimulatedCluster:
                 continue
             self._made[claim.name] = None
             self._tries.update(nominee.uid for nominee in nominees_of(claim))
-            daemons = [value for value in arrivals if isinstance(value, Pod) and not value.spec.node_name]
-            for value in arrivals:
-                if value not in daemons:
-                    self.api.put(value)
-            self._start(daemons)
+            self.bring_up(arrivals)
         self.evictions.carry_out()
         ended = [pod for pod in self.api.of(Pod) if pod.metadata.is_deleting]
         for pod in ended:
             self.evictions.end(pod)
         return bool(ended) or any(arrivals for _, arrivals in found)
+
+    def bring_up(self, arrivals: Sequence[Arrival]) -> None:
+        """Store the objects of a new node, and start its daemons."""
+        daemons = [value for value in arrivals if isinstance(value, Pod) and not value.spec.node_name]
+        for value in arrivals:
+            if value not in daemons:
+                self.api.put(value)
+        self._start(daemons)
 
     def _may_come_up(self, claim: NodeClaim) -> bool:
         nominees = nominees_of(claim)
@@ -259,6 +278,8 @@ class SimulatedCluster:
                 self.api.put(order.claim)
         for claim in decisions.withdrawn:
             self.api.remove(claim)
+        if decisions.disruption and self.disrupt is not None:
+            self.disrupt(decisions.disruption)
         self._store_holds()
         return is_new
 

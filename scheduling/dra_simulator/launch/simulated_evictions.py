@@ -3,21 +3,26 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from math import inf
+from typing import Protocol
 
 import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.disruption.pod_budgets import PodBudgets, takes_disruption
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.bindrequests import FAILED, PENDING, BindRequest
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.eviction_records import EvictionRecord
 from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, PodCondition
+from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.victims.promises import end_of
+from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.budget_status import with_healthy
 from dra_simulator.launch.simulated_api import SimulatedApi
 
@@ -36,6 +41,22 @@ class PodEviction(msgspec.Struct, frozen=True, kw_only=True):
     preemptor: ObjectKey | None = None
 
 
+class PodOwner(Protocol):
+    """Plays the controller of some pods, and so decides by itself whether and how they are replaced."""
+
+    def owns(self, pod: Pod) -> bool:
+        """Whether the pod is one of its own. The other methods are called only for these."""
+
+    def started(self, pod: Pod) -> None:
+        """Take note that the pod has been bound."""
+
+    def evicted(self, eviction: PodEviction) -> None:
+        """Take note that the pod begins to terminate."""
+
+    def ended(self, pod: Pod) -> None:
+        """Take note that the terminating pod is gone."""
+
+
 class SimulatedEvictions:
     """Evicts the victims of promises, stale gangs and the users of tainted devices. `done` lists them in order."""
 
@@ -51,13 +72,31 @@ class SimulatedEvictions:
         """By the UID of a controller, the evictions that its status does not show yet."""
         self._since: dict[str, float] = {}
         """By pod UID, when a taint was first seen on one of its devices."""
+        self.owner: PodOwner | None = None
+        self._new_promises: dict[ObjectKey, BindRequest] = {}
+        self._terminating: dict[ObjectKey, Pod] = {}
+        self._tainting: set[tuple[type, ObjectKey]] = set()
+        """The slices and rules with a NoExecute taint."""
+        for value in api.objects.values():
+            self._observe(value, exists=True)
+        api.watchers.append(self._observe)
+
+    def _observe(self, value: KubernetesObject, *, exists: bool) -> None:
+        if isinstance(value, Pod):
+            exchange(self._terminating, value.key, value if exists and value.metadata.is_deleting else None)
+        elif isinstance(value, BindRequest):
+            is_new = exists and value.spec.promise is not None and not value.status.phase
+            exchange(self._new_promises, value.key, value if is_new else None)
+        elif isinstance(value, ResourceSlice | DeviceTaintRule):
+            change = self._tainting.add if exists and _evicts(value) else self._tainting.discard
+            change((type(value), key_of(value)))
 
     def planned(self) -> list[PodEviction]:
         """Return the evictions that are decided and not carried out."""
         return [*(one for requests in self._promises() for one in self._victims(requests)), *self._stale()]
 
     def advance(self) -> float:
-        """Do what is due; return when there is more to do, infinity for never. This reads all pods."""
+        """Do what is due; return when there is more to do, infinity for never."""
         self.carry_out()
         return min([*self._evict_tainted(), *self._end_terminations()], default=inf)
 
@@ -90,14 +129,20 @@ class SimulatedEvictions:
         """Count a pod that has been bound as healthy in its budgets."""
         for budget in self._budgets_of(pod):
             self._api.put(with_healthy(budget, 1))
+        if self.owner is not None and self.owner.owns(pod):
+            self.owner.started(pod)
+
+    def evict(self, pod: Pod, reason: str, *, is_forced: bool = False) -> None:
+        """Evict a running pod for somebody other than the scheduler, if that is forced or its budgets allow it."""
+        if _is_running(pod) and (is_forced or self._budgets_allow([pod])):
+            self._evict(PodEviction(pod=pod, reason=reason, time=self._api.time))
 
     def _promises(self) -> list[list[BindRequest]]:
         """Return the requests with a promise that the binder has not acted on, those of a gang together."""
         found: dict[tuple[str, str], list[BindRequest]] = {}
-        for one in self._api.of(BindRequest):
-            if one.spec.promise is not None and not one.status.phase:
-                gang = one.spec.gang.id if one.spec.gang else one.metadata.name
-                found.setdefault((one.metadata.namespace, gang), []).append(one)
+        for _, one in sorted(self._new_promises.items()):
+            gang = one.spec.gang.id if one.spec.gang else one.metadata.name
+            found.setdefault((one.metadata.namespace, gang), []).append(one)
         return list(found.values())
 
     def _stale(self) -> list[PodEviction]:
@@ -125,7 +170,7 @@ class SimulatedEvictions:
 
     def _tainted(self) -> Iterator[tuple[Pod, float]]:
         """Yield the pods that use a device with a NoExecute taint, and for how many seconds they tolerate it."""
-        for pod in filter(_is_running, self._api.of(Pod)):
+        for pod in filter(_is_running, self._api.of(Pod) if self._tainting else ()):
             allocations = filter(None, (claim.status.allocation for claim in self._api.claims_of(pod)))
             for result in (result for one in allocations for result in one.devices.results):
                 for taint in self._api.cluster.pools.taints(result.device_id):
@@ -135,11 +180,10 @@ class SimulatedEvictions:
 
     def _end_terminations(self) -> Iterator[float]:
         """Remove the pods whose grace period is over, and yield the end of each that there was."""
-        for pod in self._api.of(Pod):
-            if pod.metadata.is_deleting:
-                yield (end := max(seconds_of(pod.metadata.deletion_timestamp), self._api.time))
-                if end == self._api.time:
-                    self.end(pod)
+        for _, pod in sorted(self._terminating.items()):
+            yield (end := max(seconds_of(pod.metadata.deletion_timestamp), self._api.time))
+            if end == self._api.time:
+                self.end(pod)
 
     def end(self, pod: Pod) -> None:
         """Remove a terminating pod. If it was evicted here, its owner may replace it."""
@@ -147,6 +191,8 @@ class SimulatedEvictions:
             self._api.recreate(pod)
         else:
             self._api.delete(pod)
+            if self.owner is not None and self.owner.owns(pod):
+                self.owner.ended(pod)
 
     def _has_working_owner(self, pod: Pod) -> bool:
         """Whether the pod's owner has survived what was evicted with it: a Job counts failures, a driver may go too."""
@@ -158,13 +204,10 @@ class SimulatedEvictions:
 
     def _evict(self, eviction: PodEviction) -> None:
         pod = eviction.pod
-        self.done.append(eviction)
-        self._replacements[pod.key] += 1
-        self._evicted.add(pod.metadata.uid)
-        if (owner := pod.metadata.controller) is not None:
-            self._lost[owner.uid] += 1
-        if self._api.cluster.jobs.is_replaced(pod) and self._replacements[pod.key] <= MOST_REPLACEMENTS:
-            self._to_replace.add(pod.metadata.uid)
+        if self.owner is not None and self.owner.owns(pod):
+            self.owner.evicted(eviction)
+        else:
+            self._note(eviction)
         for budget in self._budgets_of(pod):
             if takes_disruption(pod, budget):
                 self._api.put(with_healthy(budget, -1))
@@ -172,11 +215,27 @@ class SimulatedEvictions:
         status = replace(pod.status, conditions=(*pod.status.conditions, BY_EVICTION))
         self._api.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end), status=status))
 
+    def _note(self, eviction: PodEviction) -> None:
+        pod = eviction.pod
+        self.done.append(eviction)
+        self._replacements[pod.key] += 1
+        self._evicted.add(pod.metadata.uid)
+        if (owner := pod.metadata.controller) is not None:
+            self._lost[owner.uid] += 1
+        if self._api.cluster.jobs.is_replaced(pod) and self._replacements[pod.key] <= MOST_REPLACEMENTS:
+            self._to_replace.add(pod.metadata.uid)
+
     def _budgets_of(self, pod: Pod) -> list[PodDisruptionBudget]:
         return PodBudgets(self._api.cluster.budgets).of(pod)
 
     def _budgets_allow(self, pods: Sequence[Pod]) -> bool:
         return not PodBudgets(self._api.cluster.budgets).refusals(pods)
+
+
+def _evicts(value: ResourceSlice | DeviceTaintRule) -> bool:
+    if isinstance(value, DeviceTaintRule):
+        return value.spec.taint.effect == "NoExecute"
+    return any(taint.effect == "NoExecute" for device in value.spec.devices for taint in device.taints)
 
 
 def _is_running(pod: Pod) -> bool:
