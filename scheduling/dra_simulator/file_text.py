@@ -20,8 +20,11 @@ TAR, TAR_OFFSET = b"ustar", 257
 ENCODINGS = "expected text in UTF-8, or in UTF-16 with a byte order mark"
 
 
-def text_of(file: str, warn: Warn) -> str:
-    """Return the text of a file, or of standard input for `-`. Raises `BrokenTextError`."""
+def text_of(file: str, warn: Warn, otherwise: str = "") -> str:
+    """Return the text of a file, or of standard input for `-`. Raises `BrokenTextError`.
+
+    `otherwise` is the encoding of a file that is not in UTF-8 and has no byte order mark.
+    """
     try:
         content = _content(file)
         if content.startswith(GZIP):
@@ -36,7 +39,7 @@ def text_of(file: str, warn: Warn) -> str:
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) else str(error)
         raise BrokenTextError("-", f"expected a file that can be read: {reason}") from error
-    return _decoded(content, warn)
+    return _decoded(content, warn, otherwise)
 
 
 def _content(file: str) -> bytes:
@@ -60,7 +63,7 @@ def _too_large(most: int, when: str) -> BrokenTextError:
     return BrokenTextError("-", f"expected at most {most // 2**20} MiB{when}")
 
 
-def _decoded(content: bytes, warn: Warn) -> str:
+def _decoded(content: bytes, warn: Warn, otherwise: str) -> str:
     for magic, name in PACKED.items():
         if content.startswith(magic):
             raise BrokenTextError("-", f"expected text or gzip, got a file that is compressed with {name}: unpack it")
@@ -73,5 +76,8 @@ def _decoded(content: bytes, warn: Warn) -> str:
     try:
         return content.decode(encoding)
     except UnicodeDecodeError as error:
+        if otherwise and not is_wide and not content.startswith(codecs.BOM_UTF8):
+            warn(f"byte {error.start}", f"the file is not in UTF-8, and is read as {otherwise}")
+            return content.decode(otherwise, errors="replace")
         warn(f"byte {error.start}", f"{ENCODINGS}: other bytes are read as U+FFFD, as by kubectl")
         return content.decode(encoding, errors="replace")

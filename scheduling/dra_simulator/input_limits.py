@@ -12,3 +12,13 @@ MOST_DIGITS = 4_300
 """Of a whole number in JSON."""
 MOST_PODS = 100_000
 """Pods that are created for all workloads together."""
+MOST_JOBS = 100_000
+"""Of a table of jobs."""
+MOST_TABLE_LINES = 1_000_000
+"""Of a table of jobs, with empty lines and the steps of Slurm's jobs."""
+MOST_TABLE_CHARACTERS = 128 * 2**20
+MOST_ROW_CHARACTERS = 100_000
+MOST_DAYS = 1_000
+"""That one job of a table runs, and between its first and its last arrival."""
+MOST_JOB_GPUS = 100_000
+"""Of one job of a table."""

@@ -56,7 +56,22 @@ def load(paths: Sequence[str]) -> Loaded:
     Nothing is raised for what is wrong with the input: a problem of one file says nothing about the next.
     """
     warnings: list[InputProblem] = []
-    found = [item for path in paths for item in _everything_in(path, warnings)]
+    return _loaded([item for path in paths for item in _everything_in(path, warnings)], warnings)
+
+
+def load_text(file: str, text: str) -> Loaded:
+    """Return the objects of a file whose text has been read already, as that of a pipe can be only once."""
+    warnings: list[InputProblem] = []
+    found: list[Manifest | InputProblem | str | None] = []
+    try:
+        for place, document in _documents_of(file, warnings, text):
+            found += _contents(file, place, document)
+    except UnusableInputError as error:
+        found += error.problems
+    return _loaded(found, warnings)
+
+
+def _loaded(found: list[Manifest | InputProblem | str | None], warnings: list[InputProblem]) -> Loaded:
     return Loaded(
         manifests=tuple(item for item in found if isinstance(item, Manifest)),
         problems=tuple(item for item in found if isinstance(item, InputProblem)),
@@ -110,7 +125,7 @@ def _files(path: str) -> Iterator[str | InputProblem]:
                 yield str(Path(folder) / name)
 
 
-def _documents_of(file: str, warnings: list[InputProblem]) -> Iterator[tuple[str, object]]:
+def _documents_of(file: str, warnings: list[InputProblem], text: str = "") -> Iterator[tuple[str, object]]:
     part, most = "file", len(warnings) + MOST_WARNINGS
 
     def warn(place: str, message: str) -> None:
@@ -118,7 +133,7 @@ def _documents_of(file: str, warnings: list[InputProblem]) -> Iterator[tuple[str
             warnings.append(InputProblem(file, part, place, message))
 
     try:
-        text, part = text_of(file, warn), "document 1"
+        text, part = text or text_of(file, warn), "document 1"
         for following, document in enumerate(documents(text, warn), start=2):
             yield part, document
             part = f"document {following}"

@@ -1,7 +1,6 @@
 """A week of a trace of jobs, played through the scheduler and through the reference policies."""
 
 import argparse
-import csv
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -17,6 +16,9 @@ from dra_bench.world import Json
 from dra_builders import manifests
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.complete import complete
+from dra_simulator.job_replay.player import play
+from dra_simulator.job_replay.replay_result import ReplayResult
+from dra_simulator.job_tables.read_table import read_job_table
 from dra_simulator.job_tables.rows import JobRow
 from dra_simulator.load import Loaded, Manifest
 
@@ -26,8 +28,10 @@ LOAD = 0.9
 HOUR = 3_600
 LIMITS = tuple(hours * HOUR for hours in (1, 4, 12, 24, 48))
 """The time limits that a user chooses from. A longer job is cut at the last."""
+OURS = "dra-scheduler"
 CLASS = "gpu.nvidia.com"
 SIZES = {"1 to 4 GPUs": range(1, 5), "8 GPUs": range(8, 9), "32 and more": range(32, 2**20)}
+COLUMNS = ("policy", "use, %", *SIZES, "evictions (in vain)", "interrupted, %", "CPU ms a job")
 
 
 class Week(msgspec.Struct, frozen=True):
@@ -43,21 +47,17 @@ class Figures(msgspec.Struct, frozen=True, kw_only=True):
     policy: str
     use: float
     waits: dict[str, tuple[float, float, float]]
+    evictions: int = 0
+    in_vain: int = 0
+    interrupted: float = 0.0
+    """The percent of the work that was done in runs that an eviction ended."""
+    cpu_ms: float = 0.0
+    """What the scheduler took a job."""
 
 
 def rows_of(path: Path) -> tuple[JobRow, ...]:
     """Return the jobs of a trace."""
-    with path.open() as stream:
-        return tuple(
-            JobRow(
-                name=f"job-{number}",
-                submit=float(row["submit_s"]),
-                duration=float(row["duration_s"]),
-                gpus=int(row["gpus"]),
-                queue=row["team"],
-            )
-            for number, row in enumerate(csv.DictReader(stream))
-        )
+    return read_job_table(str(path)).rows
 
 
 def week_of(
@@ -118,15 +118,32 @@ def reference(week: Week, policy: str) -> Figures:
     return Figures(policy=policy, use=made.use, waits=waits_by_size(week.rows, made.waits))
 
 
+def figures_of(result: ReplayResult, policy: str = OURS) -> Figures:
+    """Return the figures of a replay. Raises `RuntimeError` if a job did not finish."""
+    if result.unfinished:
+        raise RuntimeError(f"{len(result.unfinished)} jobs did not finish: {result.unfinished[0].reason}")
+    return Figures(
+        policy=policy,
+        use=math.nan if result.gpus.while_waiting is None else 100 * result.gpus.while_waiting,
+        waits=waits_by_size([one.row for one in result.jobs], [one.wait for one in result.jobs]),
+        evictions=len(result.evictions),
+        in_vain=sum(one.is_in_vain for one in result.evictions),
+        interrupted=100 * result.interrupted / result.work,
+        cpu_ms=1_000 * result.loop.cpu_seconds / len(result.jobs),
+    )
+
+
 def table(results: Sequence[Figures]) -> Table:
     """Return one row a policy."""
-    return Table(("policy", "use, %", *SIZES), tuple(map(cells, results)))
+    return Table(COLUMNS, tuple(map(cells, results)))
 
 
 def cells(one: Figures) -> tuple[str, ...]:
     """Return the row of one policy."""
     waits = ("/".join(f"{hours:.1f}" for hours in one.waits.get(size, ())) for size in SIZES)
-    return (one.policy, "" if math.isnan(one.use) else f"{one.use:.1f}", *waits)
+    evicted = (f"{one.evictions} ({one.in_vain})", f"{one.interrupted:.1f}") if one.evictions else ("", "")
+    use = "" if math.isnan(one.use) else f"{one.use:.1f}"
+    return (one.policy, use, *waits, *evicted, f"{one.cpu_ms:.1f}" if one.cpu_ms else "")
 
 
 def main() -> None:
@@ -142,7 +159,8 @@ def main() -> None:
     trace = rows_of(given.traces / TRACE if given.traces.is_dir() else given.traces)
     week = week_of(trace, given.row, given.jobs, queues=given.queues, limits=not given.no_limits, nodes=given.nodes)
     print(f"{len(week.rows)} jobs on {week.nodes} nodes; waits in hours as p50/p99/max\n")
-    print(table([reference(week, policy) for policy in POLICIES]).markdown())
+    ours = figures_of(play(week.rows, objects_of(week)))
+    print(table([*(reference(week, policy) for policy in POLICIES), ours]).markdown())
 
 
 if __name__ == "__main__":

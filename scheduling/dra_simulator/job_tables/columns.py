@@ -1,0 +1,114 @@
+"""What the name of a column means: a field of a job, and perhaps a unit, as in `duration_s` or `Memory (GiB)`."""
+
+import re
+import unicodedata
+from collections.abc import Mapping
+from enum import Enum
+from typing import NamedTuple
+
+
+class JobField(Enum):
+    """What a column holds. The value is its usual name."""
+
+    NAME = "name"
+    ID = "id"
+    SUBMIT = "submit"
+    START = "start"
+    END = "end"
+    DURATION = "duration"
+    LIMIT = "time_limit"
+    GPUS = "gpus"
+    GPUS_EACH = "gpus_per_node"
+    NODES = "nodes"
+    CPU = "cpu"
+    MEMORY = "memory"
+    TRES = "AllocTRES"
+    QUEUE = "queue"
+    PRIORITY = "priority"
+    CLASS = "device_class"
+    STATE = "state"
+
+
+def _units(*groups: tuple[str, float]) -> dict[str, float]:
+    return {name: factor for names, factor in groups for name in names.split()}
+
+
+TIME_UNITS = _units(
+    ("ms msec millis millisecond milliseconds", 0.001),
+    ("s sec secs second seconds", 1),
+    ("m min mins minute minutes", 60),
+    ("h hr hrs hour hours", 3_600),
+    ("d day days", 86_400),
+    ("w week weeks", 604_800),
+)
+MEMORY_UNITS = _units(
+    ("b byte bytes", 1),
+    *((f"{letter} {letter}b", 1000**power) for power, letter in enumerate("kmgt", start=1)),
+    *((f"{letter}i {letter}ib", 1024**power) for power, letter in enumerate("kmgt", start=1)),
+)
+CPU_UNITS = _units(("core cores", 1), ("m milli millis millicores", 0.001))
+_SPANS = TIME_UNITS | _units(("hmm hhmm", 3_600), ("mmss", 60), ("hmmss hhmmss", 0))
+_MOMENTS = TIME_UNITS | _units(("epoch unix", 1), ("utc", 0))
+_COUNTS = _units(("count total", 1))
+
+_NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
+    JobField.NAME: ("name jobname, job workload", {}),
+    JobField.ID: ("jobid, jobidraw, id", {}),
+    JobField.SUBMIT: (
+        (
+            "submit submittime submitted submittedat submission submissiontime arrival arrivaltime, "
+            "submitdate created createdat creationtime creationtimestamp queuedat, eligible"
+        ),
+        _MOMENTS,
+    ),
+    JobField.START: ("start starttime started startedat", _MOMENTS),
+    JobField.END: ("end endtime ended endedat finish finishtime finished finishedat completiontime", _MOMENTS),
+    JobField.DURATION: ("duration, runtime runningtime, elapsedraw, elapsed elapsedtime", _SPANS),
+    JobField.LIMIT: ("timelimit, timelimitraw, limit maxruntime activedeadline", _SPANS),
+    JobField.GPUS: ("gpus gpu numgpu numgpus ngpus gpunum numberofgpus, devices", _COUNTS),
+    JobField.GPUS_EACH: ("gpuspernode gpusperpod", {}),
+    JobField.NODES: ("nodes nnodes numnodes nodenum allocnodes, pods replicas", _COUNTS),
+    JobField.CPU: ("cpu cpus numcpu numcpus cpunum cores, ncpus, alloccpus", CPU_UNITS | _COUNTS),
+    JobField.MEMORY: ("memory mem ram", MEMORY_UNITS),
+    JobField.TRES: ("alloctres, reqtres", {}),
+    JobField.QUEUE: ("queue, team, account, project, partition", {}),
+    JobField.PRIORITY: ("priority prio", {}),
+    JobField.CLASS: ("deviceclass deviceclassname", {}),
+    JobField.STATE: ("state, status", {}),
+}
+"""The names of each field without spaces or punctuation, better ones before a comma, and the units that may follow."""
+_RAW_UNITS = {"elapsedraw": 1, "timelimitraw": 60}
+"""Source: the manual page of `sacct`."""
+_NO_LETTERS = re.compile(r"[\W_]+")
+
+
+class ColumnMeaning(NamedTuple):
+    """A field, how good the name is for it (0 is best), and the column's unit in base units (0 if it has none)."""
+
+    field: JobField
+    rank: int
+    unit: float
+
+
+def _meanings() -> dict[str, ColumnMeaning]:
+    plain, with_unit = {}, {}
+    for field, (groups, units) in _NAMES.items():
+        for rank, group in enumerate(groups.split(",")):
+            for name in group.split():
+                plain[name] = ColumnMeaning(field, rank, _RAW_UNITS.get(name, 0))
+                for unit, factor in units.items():
+                    with_unit[name + unit] = with_unit[f"{name}in{unit}"] = ColumnMeaning(field, rank, factor)
+    return with_unit | plain
+
+
+_MEANINGS = _meanings()
+
+
+def meaning_of(title: str) -> ColumnMeaning | None:
+    """Return what a column of this name holds, None if nothing is read from it."""
+    return _MEANINGS.get(letters_of(title))
+
+
+def letters_of(text: str) -> str:
+    """Return the letters and digits of a text, in lower case."""
+    return _NO_LETTERS.sub("", unicodedata.normalize("NFKC", text).casefold())
