@@ -5,6 +5,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 MOST_WEIGHT = 100
+DEVICE_WASTE = "DeviceWaste"
 _IN_BOTH = (
     "TaintToleration",
     "NodeAffinity",
@@ -16,7 +17,7 @@ _IN_BOTH = (
     "NodeResourcesFit",
 )
 SCORED_RULES: Mapping[str, tuple[str, ...]] = {
-    "pack": (*_IN_BOTH, "DeviceNodes", "FreeDevices"),
+    "pack": (*_IN_BOTH, "DeviceNodes", DEVICE_WASTE, "FreeDevices"),
     "kube": (*_IN_BOTH, "NodeResourcesBalancedAllocation"),
 }
 """By profile. They are named here so that a command line can be checked without loading the scheduler."""
@@ -35,6 +36,10 @@ class Scoring(NamedTuple):
     profile: str
     weights: Mapping[str, int]
     storage_fit: StorageFit = StorageFit.EMPTIEST
+
+    def has(self, rule: str) -> bool:
+        """Whether the profile has the score, and it is not switched off."""
+        return rule in SCORED_RULES[self.profile] and self.weights.get(rule, 1) > 0
 
 
 def scoring_named(text: str) -> Scoring:

@@ -25,6 +25,7 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.fit.device_waste import DeviceWaste
 from dra_scheduling.fit.pod_class import PodClassCache
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
@@ -152,8 +153,9 @@ class Cluster:
         self.limits = QueueLimits(self.charges, self.journal)
         self.shares = FairShares(self.queues, self.charges, self.charges.usable)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
+        self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
-        self._rulebook = Rulebook(rules, view, profile)
+        self._rulebook = Rulebook(rules, view._replace(waste=self.waste), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
@@ -316,6 +318,7 @@ class Cluster:
             self._link_node(key.name, state.node, None)
             self.placements.let_go(key.name)
             self._images.remove(key.name)
+            self.waste.forget_node(key.name)
             self.pools.forget_node(key.name)
             self.changes.changed(key.name)
             change = self.volumes.set_node(key.name, None)

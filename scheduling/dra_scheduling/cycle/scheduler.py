@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster.statement import StatementDecisions
 from dra_scheduling.cycle.decided_evictions import DecidedEvictions
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
@@ -26,6 +27,7 @@ from dra_scheduling.cycle.hold_ends import HoldEnds
 from dra_scheduling.cycle.job_turns import LEAST_STEPS, JobTurns
 from dra_scheduling.cycle.leaders import Leaders
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
+from dra_scheduling.cycle.mix_learning import MixLearning
 from dra_scheduling.cycle.new_nodes import NewNodes
 from dra_scheduling.cycle.part import LoopParts, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
@@ -140,6 +142,7 @@ class Scheduler:
             self._disruptor,
             self._leaders,
             self._holds,
+            MixLearning(self.cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
         )
 
     def observe(self, event: Event, now: float) -> None:

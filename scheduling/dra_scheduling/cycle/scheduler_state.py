@@ -14,6 +14,7 @@ from dra_scheduling.cycle.forced_deletions import PodCooldown
 from dra_scheduling.cycle.held_moves import HeldMove
 from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS, ReplacementsState
 from dra_scheduling.cycle.leaders import LeadersState
+from dra_scheduling.cycle.mix_learning import MixState
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision_state import ProvisionState
@@ -111,6 +112,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     shares: Shares = field(default_factory=dict)
     victim_changes: VictimChangeState = VictimChangeState()
     node_claims: tuple[NodeClaim, ...] = ()
+    mix: MixState = MixState()
 
 
 DEFAULT_SETTINGS = SchedulerSettings()

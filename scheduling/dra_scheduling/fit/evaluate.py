@@ -23,9 +23,9 @@ WHOLE_BUDGET = SearchBudget()
 KEPT_SIGNATURES = 256
 """Where more nodes than that differ from one another, remembering them costs more than asking them."""
 
-Kind = tuple[NodeSignature, int, int]
+Kind = tuple[NodeSignature, int, int, int]
 """What makes nodes fit equally well: their signature, then how many devices stay free and what the alternatives are
-worth, or for pods that ask for no devices whether they would keep some from others."""
+worth, or for pods that ask for no devices whether they would keep some from others, and last the waste."""
 
 
 class NodePlacement(msgspec.Struct, frozen=True):
@@ -42,7 +42,7 @@ class Evaluator:
     Rules across nodes are left to the ranking.
     """
 
-    __slots__ = ("_host", "_needs", "_nodes", "_pod_class", "_pools", "_verdicts")
+    __slots__ = ("_host", "_needs", "_nodes", "_pod_class", "_pools", "_verdicts", "_waste")
 
     def __init__(
         self,
@@ -58,6 +58,8 @@ class Evaluator:
         self._host = NodeHost(pod_class, devices, budget, changes)
         self._needs: dict[NodeSignature, ExtendedNeed | Refused] = {}
         self._verdicts: dict[Kind, Fit] = {}
+        waste = pod_class.view.waste
+        self._waste = waste if waste is not None and waste.mix else None
 
     @property
     def steps(self) -> int:
@@ -89,16 +91,18 @@ class Evaluator:
                 if found := fit(prepared, host):
                     return Unknown(found[0], host.is_postponed) if host.is_undecided else Refused(found[0])
             chosen, total = host.chosen, host.total
+        requests = need.node if total is None else total
+        waste = 0 if self._waste is None else self._waste.of(state, requests, need.query, chosen)
         if total is not None or pod_class.has_preferences or state.is_guarded:
-            return self._scored(state, need.node if total is None else total, chosen)
+            return self._scored(state, requests, chosen, waste)
         kind: Kind = (
-            (signature, not pod_class.has_devices and has_devices(state, self._pools), 0)
+            (signature, not pod_class.has_devices and has_devices(state, self._pools), 0, waste)
             if chosen is None
-            else (signature, chosen.free_left, chosen.score)
+            else (signature, chosen.free_left, chosen.score, waste)
         )
         verdict = self._verdicts.get(kind)
         if verdict is None:
-            verdict = self._scored(state, need.node, chosen)
+            verdict = self._scored(state, requests, chosen, waste)
             if len(self._verdicts) < KEPT_SIGNATURES:
                 self._verdicts[kind] = verdict
         return verdict
@@ -124,7 +128,7 @@ class Evaluator:
             self._needs[signature] = need
         return need
 
-    def _scored(self, state: NodeState, requests: Resources, chosen: Chosen | None) -> Fit:
+    def _scored(self, state: NodeState, requests: Resources, chosen: Chosen | None, waste: int) -> Fit:
         pod_class = self._pod_class
         node = FeasibleNode(
             pod_class.pod,
@@ -135,6 +139,7 @@ class Evaluator:
             pod_class.extended,
             pod_class.has_devices,
             pod_class.needs.surplus,
+            waste,
         )
         return Fit(pod_class.profile.score(node))
 

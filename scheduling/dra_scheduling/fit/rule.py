@@ -16,6 +16,7 @@ from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.scoring import StorageFit
 from dra_scheduling.charges.limits import Headroom
+from dra_scheduling.fit.device_waste import DeviceWaste
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking import OnlyNodes
@@ -73,6 +74,7 @@ class RuleView(NamedTuple):
     images: NodeImages
     limits: Callable[[Pod], Refusal | Headroom | None]
     gang_nodes: GangNodes | None = None
+    waste: DeviceWaste | None = None
 
 
 class Rule(Generic[Prepared]):

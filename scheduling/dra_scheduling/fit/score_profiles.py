@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol, TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.basics.scoring import StorageFit, scoring_named
+from dra_scheduling.basics.scoring import DEVICE_WASTE, StorageFit, scoring_named
 from dra_scheduling.fit.score_terms import (
     MOST,
     FeasibleNode,
@@ -20,6 +20,7 @@ from dra_scheduling.fit.score_terms import (
     balanced_allocation,
     device_nodes_left_alone,
     devices_left_free,
+    devices_wasted,
     later_alternatives,
     least_allocated,
     room_left_free,
@@ -269,13 +270,14 @@ PACK = Tiers(
     {
         "DeviceNodes": device_nodes_left_alone,
         "DynamicResources": later_alternatives,
+        DEVICE_WASTE: devices_wasted,
         "FreeDevices": devices_left_free,
         "NodeResourcesFit": room_left_free,
     },
     before_rules=1,
     after_defaults=1,
 )
-"""Large free pieces stay whole: pods go where least is left."""
+"""Free devices stay usable, and large free pieces whole: pods go where they waste least, then where least is left."""
 KUBE_SCHEDULER = Weights(
     "kube",
     (

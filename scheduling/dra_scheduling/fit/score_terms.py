@@ -36,6 +36,8 @@ class FeasibleNode(msgspec.Struct, frozen=True, gc=False):
     asks_for_devices: bool = False
     surplus: tuple[int, int] = (0, 0)
     """The cpu and memory that LeastAllocated counts for the pod's containers without requests."""
+    waste: int = 0
+    """What `DeviceWaste` says of the pod on this node."""
 
 
 Term = Callable[[FeasibleNode], int]
@@ -59,6 +61,11 @@ def alternatives_worth(node: FeasibleNode) -> int:
 def later_alternatives(node: FeasibleNode) -> int:
     """Return minus what the alternatives of `firstAvailable` are worth that the pod would get."""
     return -node.chosen.score if node.chosen is not None else 0
+
+
+def devices_wasted(node: FeasibleNode) -> int:
+    """Return the tenths of a device that later pods would lose: stranded without cpu or memory, or sought by others."""
+    return node.waste
 
 
 def devices_left_free(node: FeasibleNode) -> int:

@@ -9,11 +9,13 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import cache
 from itertools import accumulate
+from math import exp
 from typing import NamedTuple
 
 from dra_bench.packing_trace import WHOLE, Arrivals, TracePod
 
 COMMONEST = 0.95
+BEST_SCORE = 100
 
 
 class ModelRoom(NamedTuple):
@@ -35,7 +37,7 @@ def best_fit(_: Sequence[TracePod]) -> Cost:
 
 
 def fgd(population: Sequence[TracePod]) -> Cost:
-    """Return the cost as the growth of fragmentation."""
+    """Return the cost as the growth of fragmentation, in whole scores of a sigmoid, as in its authors' plugin."""
     typical: list[tuple[TracePod, int]] = []
     for pod, count in Counter(pod._replace(memory=0) for pod in population).most_common():
         if sum(times for _, times in typical) < COMMONEST * len(population):
@@ -52,7 +54,11 @@ def fgd(population: Sequence[TracePod]) -> Cost:
     def fragmentation(room: ModelRoom) -> int:
         return unusable(room.gpus, room.model)[bisect_right(cpus, room.cpu)]
 
-    return lambda before, after: fragmentation(after) - fragmentation(before)
+    def cost(before: ModelRoom, after: ModelRoom) -> int:
+        growth = (fragmentation(after) - fragmentation(before)) / (everyone * WHOLE)
+        return -int(BEST_SCORE / (1 + exp(growth)))
+
+    return cost
 
 
 POLICIES = {"best fit": best_fit, "FGD": fgd}

@@ -1,0 +1,162 @@
+"""The mix of some pods, running or waiting: the cpu and memory that they ask for with a device, and which devices.
+
+It depends only on the pods, their claims and the nodes, not on the order in which any of them came.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.resources import CPU, Resources
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.devices.pool_shares import ONE, PoolShares
+from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
+from dra_scheduling.fit.device_waste import PodMix, SoughtDevices, UsualNeed, criteria_of
+from dra_scheduling.model.claims import DeviceClaim, DeviceRequest, ExactDeviceRequest, ResourceClaimSpec
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.queues.amounts import MEMORY
+
+MOST_SELECTIONS = 24
+"""Only the commonest selectors are put to the devices of all nodes."""
+MOST_COST = 2_000
+"""Nor are those whose estimated cost is higher: no deadline guards this, as it would make the result depend on time."""
+MOST_PRESSURE = 2 * ONE
+SPREAD_PART = 4
+"""The mean is lowered by a quarter of the mean deviation: what is too little for most pods still serves the frugal."""
+PLENTY = 4
+"""Devices of which the empty nodes could serve under a quarter, such as virtual functions, are never stranded."""
+
+Expressions = tuple[str, ...]
+_encoder = msgspec.json.Encoder(enc_hook=str)
+
+
+class _Asker(NamedTuple):
+    """A pod's requests, and the preferred alternatives of its claims with the number of pods that share each."""
+
+    requests: Resources
+    alternatives: list[tuple[Alternative, int]]
+
+
+class _Supply:
+    """What the nodes have when they are empty, by driver or by the name of a device plugin's resource."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.pools: list[PoolShares] = []
+        self.nodes: defaultdict[str, Counter[tuple[int, int, int]]] = defaultdict(Counter)
+        """How many nodes have so much of the devices, cpu and memory."""
+        for _, state in sorted(cluster.nodes.items()):
+            room, devices = state.allocatable, dict[str, int]()
+            if state.offers_devices:
+                devices = {name: room[name] * ONE for name in state.offered if "/" in name}
+            for shares in cluster.waste.shares_on(state):
+                self.pools.append(shares)
+                devices[shares.pool.key.driver] = devices.get(shares.pool.key.driver, 0) + shares.total
+            for source, amount in devices.items():
+                self.nodes[source][amount, room.get(CPU, 0), room.get(MEMORY, 0)] += 1
+
+    def total(self, source: str) -> int:
+        return sum(devices * count for (devices, _, _), count in self.nodes[source].items())
+
+    def matching(self, expressions: Expressions) -> dict[PoolShares, int]:
+        """Return how much the selectors match of each pool, for the driver of which they match most."""
+        criteria, drivers = criteria_of(expressions), defaultdict[str, dict[PoolShares, int]](dict)
+        for shares in self.pools:
+            if amount := shares.matching(criteria):
+                drivers[shares.pool.key.driver][shares] = amount
+        return max(drivers.values(), key=lambda pools: sum(pools.values()), default={})
+
+
+def mix_of(cluster: Cluster, pods: Sequence[Pod]) -> tuple[PodMix, int]:
+    """Return the mix, and how many of the pods ask for devices that some node has."""
+    askers, supply = list(_askers(cluster, pods)), _Supply(cluster)
+    counts = Counter(one for asker in askers for one, _ in _selected(asker))
+    commonest = sorted(counts, key=lambda one: (-counts[one], one))[:MOST_SELECTIONS]
+    matching = {one: pools for one in sorted(commonest) if (pools := supply.matching(one))}
+    samples, demand, known = defaultdict[str, list[tuple[int, int, int]]](list), Counter[Expressions](), 0
+    for asker in askers:
+        cpu, memory, taken = asker.requests.get(CPU), asker.requests.get(MEMORY), Counter[str]()
+        for name in extended_names(asker.requests) & supply.nodes.keys():
+            taken[name] = asker.requests.get(name) * ONE
+        for expressions, (asked, users) in _selected(asker):
+            if shares := next(iter(matching.get(expressions, ())), None):
+                amount = shares.taken(asked.wish, asked.wanted, shares.own) // users
+                taken[shares.pool.key.driver] += amount
+                demand[expressions] += amount
+        for source, amount in (+taken).items():
+            # A pod that no node is large enough for says nothing about those that can run.
+            if any(amount <= most[0] and cpu <= most[1] and memory <= most[2] for most in supply.nodes[source]):
+                samples[source].append((amount, cpu, memory))
+        known += bool(+taken)
+    uses = (
+        _use(source, found, supply, tuple(_sought(source, supply, matching, demand)))
+        for source, found in sorted(samples.items())
+    )
+    return tuple(use for use in uses if use.cpu or use.memory or use.sought), known
+
+
+def _askers(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[_Asker]:
+    parsed: dict[bytes, list[Alternative]] = {}
+
+    def preferred(spec: ResourceClaimSpec) -> list[Alternative]:
+        text = _encoder.encode(spec)
+        if text not in parsed:
+            claim = parse_claim("", spec, cluster.classes.classes, cluster.features)
+            requests = () if isinstance(claim, Refusal) else claim.requests
+            parsed[text] = [one for request in requests for one in request.alternatives[:1] if _counts(one)]
+        return parsed[text]
+
+    keys = [tuple(claim_keys(pod).values()) for pod in pods]
+    users = Counter(key for own in keys for key in own)
+    for pod, own in zip(pods, keys, strict=True):
+        asker = _Asker(pod_requests(pod), [])
+        for claim in filter(None, map(cluster.claims.get, own)):
+            sharers = max(users[claim.key], len(claim.status.reserved_for))
+            asker.alternatives.extend((one, sharers) for one in preferred(claim.spec))
+        for name in extended_names(asker.requests):
+            if (serving := cluster.classes.serving(name)) is not None:
+                asked = ExactDeviceRequest(device_class_name=serving.metadata.name, count=asker.requests.get(name))
+                spec = ResourceClaimSpec(DeviceClaim((DeviceRequest("r", asked),)))
+                asker.alternatives.extend((one, 1) for one in preferred(spec))
+        yield asker
+
+
+def _counts(asked: Alternative) -> bool:
+    return not asked.is_admin and sum(program.cost for program in asked.wish.selection.programs) <= MOST_COST
+
+
+def _selected(asker: _Asker) -> Iterator[tuple[Expressions, tuple[Alternative, int]]]:
+    return ((tuple([program.source for program in one[0].wish.selection.programs]), one) for one in asker.alternatives)
+
+
+def _sought(
+    driver: str, supply: _Supply, matching: dict[Expressions, dict[PoolShares, int]], demand: Counter[Expressions]
+) -> Iterator[SoughtDevices]:
+    """Yield the selectors for devices of the driver that some of its pools cannot satisfy."""
+    own = {one: pools for one, pools in matching.items() if next(iter(pools)).pool.key.driver == driver}
+    asked = sum(demand[one] for one in own)
+    everywhere = sum(1 for shares in supply.pools if shares.total and shares.pool.key.driver == driver)
+    for expressions, pools in own.items():
+        if demand[expressions] and len(pools) < everywhere:
+            pressure = ONE * demand[expressions] * supply.total(driver) // (asked * sum(pools.values()))
+            yield SoughtDevices(expressions=expressions, pressure=min(pressure, MOST_PRESSURE))
+
+
+def _use(
+    source: str, samples: Sequence[tuple[int, int, int]], supply: _Supply, sought: tuple[SoughtDevices, ...]
+) -> UsualNeed:
+    devices, cpus, memories = zip(*samples, strict=True)
+    use = UsualNeed(source=source, cpu=_per_device(cpus, devices), memory=_per_device(memories, devices), sought=sought)
+    served = sum((room[0] - use.stranded(*room)) * count for room, count in supply.nodes[source].items())
+    return use if served * PLENTY >= supply.total(source) else UsualNeed(source=source, sought=sought)
+
+
+def _per_device(amounts: Sequence[int], devices: Sequence[int]) -> int:
+    """Return a little less than the mean amount for one device; exactly the mean where all pods agree."""
+    total, count = sum(amounts), sum(devices)
+    deviation = sum(abs(amount * count - total * share) for amount, share in zip(amounts, devices, strict=True))
+    return (total - deviation // (count * SPREAD_PART)) * ONE // count
