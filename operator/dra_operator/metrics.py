@@ -60,6 +60,8 @@ JOB_WAIT_SECONDS = _histogram(
     (1, 3, 10, 30, 60, 300, 900, 1_800, 3_600, 4 * 3_600, 12 * 3_600, 86_400, 3 * 86_400),
     "queue",
 )
+RESERVING_JOBS = _gauge("reserving_jobs", "Waiting jobs that have a reservation.")
+RESERVED_NODES = _gauge("reserved_nodes", "Nodes on which room is reserved for a waiting job.")
 IN_FLIGHT = _gauge("decided_pods", "Pods that are decided and whose BindRequest or Binding is not written yet.")
 DEVICES = _gauge(
     "devices",

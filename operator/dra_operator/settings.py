@@ -28,6 +28,7 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
 from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
 from dra_scheduling.jobs.owner_kinds import FURTHER_KIND
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, Prefer
@@ -212,6 +213,14 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             3_600,
         ),
     ] = DEFAULT_SECONDS
+    reservation_seconds: Annotated[
+        float,
+        _seconds(
+            "Let a job that is first in its line reserve room once it has waited this many seconds. -1: never.",
+            -1,
+            604_800,
+        ),
+    ] = DEFAULT_WAIT
     scoring: Annotated[
         ScoringText,
         _meta(

@@ -27,6 +27,7 @@ from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.device_waste import DeviceWaste
 from dra_scheduling.fit.pod_class import PodClassCache
+from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.fit.score_profiles import PACK, Profile
@@ -96,7 +97,7 @@ class Cluster:
     shapes = OldAttribute("pod_classes")
 
     @old_arguments(scheduler_name="scheduler_names")
-    def __init__(  # noqa: PLR0913 - independent settings, each with a default
+    def __init__(  # noqa: PLR0913, PLR0915 - independent settings with defaults, and one statement a part
         self,
         scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES,
         features: Features = DEFAULT_FEATURES,
@@ -153,9 +154,10 @@ class Cluster:
         self.limits = QueueLimits(self.charges, self.journal)
         self.shares = FairShares(self.queues, self.charges, self.charges.usable)
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
+        self.reservations = ReservedNodes(self.holds, self.charges, self.shares)
         self.waste = DeviceWaste(self.pools, self.ledger)
         view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
-        self._rulebook = Rulebook(rules, view._replace(waste=self.waste), profile)
+        self._rulebook = Rulebook(rules, view._replace(waste=self.waste, reservations=self.reservations), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}

@@ -58,8 +58,8 @@ class HoldEnds(LoopPart):
         return 0.0 if is_due else self._book.next_time()
 
     def saved(self) -> Mapping[str, object]:
-        """Return the held places. Cool-downs and whole nodes are in the state of their own parts."""
-        places = sorted((one for one in self._book if one.pod is not None), key=lambda one: one.key)
+        """Return the held places and reservations. Cool-downs and whole nodes are in the state of their own parts."""
+        places = sorted((one for one in self._book if one.pod or one.reservation), key=lambda one: one.key)
         return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
 
     def _end_unusable(self, holds: Iterable[Hold]) -> None:

@@ -1,20 +1,23 @@
-"""Tells a pod that a held place keeps out for whom it is held."""
+"""Tells a pod that a held place or a reservation keeps out for whom it is held."""
 
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of, is_usable
-from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
+from dra_scheduling.fit.reservation import NODE_RESERVED
+from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.model.holds import Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 from dra_scheduling.state.hold_book import PLACE_FREED
 
+SHOWN_NODES = 3
 _OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
 
 
@@ -33,6 +36,27 @@ def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
         return ""
     end = "" if hold.until is None else f" until {time_of(hold.until)}"
     return f"a place on node {hold.node} is held {hold.reason}{end}"
+
+
+def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
+    """Return in words a refused job's own reservation, or one that keeps it out and that its message does not name."""
+    reserved = cluster.reservations
+    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if reserved.terms else None
+    if outcome is None:
+        return ""
+    job = cluster.jobs.job_of(outcome.pod)
+    if own := reserved.of(job.key):
+        when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
+        return f"room on {in_short(own.nodes, SHOWN_NODES)} is reserved for it, and is expected to be free {when}"
+    if not job.is_gang or "reserved for " in outcome.message:
+        return ""
+    pod_class = present_class(cluster, outcome.pod)
+    checks = () if isinstance(pod_class, Refusal) else pod_class.checks
+    nodes = (cluster.nodes.get(one.node) for key in sorted(reserved.terms) for one in reserved.holds_of(key))
+    for state in filter(None, nodes):
+        if (refusal := first_refusal(checks, state)) is not None and refusal.reason == NODE_RESERVED:
+            return f"node {state.node.name} is {refusal.message}"
+    return ""
 
 
 def with_remark(outcome: Outcome, remark: str) -> Outcome:

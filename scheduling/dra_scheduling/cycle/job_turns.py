@@ -4,7 +4,7 @@ The queue holds pods. When a member of a gang has its turn, the other pending me
 """
 
 from collections.abc import Generator, Iterable, Sequence
-from contextlib import closing, nullcontext
+from contextlib import AbstractContextManager, closing, nullcontext
 
 from msgspec.structs import replace
 
@@ -16,7 +16,7 @@ from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.group_releases import GroupReleases
-from dra_scheduling.cycle.hold_remarks import held_place_remark, with_remark
+from dra_scheduling.cycle.hold_remarks import held_place_remark, reservation_remark, with_remark
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.lent_holds import NOTHING_LENT, lent_by_trial, lent_to
 from dra_scheduling.cycle.nodes_and_victims import NodesAndVictims
@@ -25,6 +25,7 @@ from dra_scheduling.cycle.plan_batch import is_for_nodes
 from dra_scheduling.cycle.preempt import Preemption
 from dra_scheduling.cycle.provision import Provisioner
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
@@ -37,7 +38,6 @@ from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
-_NO_HOLDS = nullcontext(NOTHING_LENT)
 
 
 class JobTurns:
@@ -51,12 +51,14 @@ class JobTurns:
         forced: CooldownHolds,
         preemption: Preemption,
         *,
+        reservations: Reservations,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
     ) -> None:
         self.cluster = cluster
         self._pods, self._provisioner, self._forced = pods, provisioner, forced
         self._deadlines, self._reporter = deadlines, reporter
+        self._reservations = reservations
         self._order = JobOrder(cluster, pods.queue)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
@@ -87,6 +89,7 @@ class JobTurns:
             plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
+            self._reservations.note(condition, now)
             if isinstance(condition, Refused) and self._preemption.may_help(condition):
                 self._promises.retries[condition.pod.metadata.uid] = now
         if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
@@ -115,6 +118,7 @@ class JobTurns:
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
             self._settle(nominated, now)
+            self._reservations.note(nominated, now)
         decisions = decided(*self._considered(outcomes.values(), now))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
@@ -123,12 +127,17 @@ class JobTurns:
 
     def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect; return the steps that it took."""
+        self._reservations.before_turn(pod, now)
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
             others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
             pods = (pod, *others)
-            with lent_to(self.cluster, pods) if self.cluster.holds else _NO_HOLDS as self._lent:
+            if self.cluster.holds:
+                with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
+                    found, steps = self._decide(pods, budget, now)
+            else:
+                self._lent = NOTHING_LENT
                 found, steps = self._decide(pods, budget, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
@@ -136,14 +145,25 @@ class JobTurns:
             self._pods.queue.failed(pod.metadata.uid, 1, now)
             self._reporter.failed(Phase.ALLOCATE, error, (pod,))
             return 0
-        remark = held_place_remark(self.cluster, found)
+        remark = held_place_remark(self.cluster, found) or reservation_remark(self.cluster, found)
         for outcome in found:
             self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
             outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
+            if isinstance(outcome, Assignment):
+                self._reservations.note(outcome, now)
         if pod.metadata.uid not in outcomes:
             # The minimum was met without it, so it has another turn as surplus.
             self._pods.queue.put_back((pod,), now)
         return steps
+
+    def _passing(self, pods: Sequence[Pod]) -> AbstractContextManager[None]:
+        """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
+        cluster = self.cluster
+        job = cluster.jobs.job_of(pods[0])
+        tally = cluster.jobs.tally(job) if job.is_gang else None
+        is_stranded = tally is not None and tally.bound and not job.root.is_satisfied(tally.counts)
+        has_place = self._lent or self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
+        return cluster.reservations.waived() if is_stranded or has_place else nullcontext()
 
     def _decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
@@ -199,6 +219,7 @@ class JobTurns:
                 was_promised = told.was_promised or self._promises.is_withdrawn(told.pod)
                 told = replace(told, queue=self.cluster.jobs.queue_to_keep(told.pod), was_promised=was_promised)
             if told is not None:
+                self._reservations.note(told, now)
                 found.append(told)
         return found
 

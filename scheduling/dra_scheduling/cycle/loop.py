@@ -13,7 +13,7 @@ UNLIMITED = 10**15
 
 
 class Backlog(msgspec.Struct, frozen=True, kw_only=True):
-    """How many pods are in which state, and how many devices are held."""
+    """How many pods are in which state, how many devices are held, and what is reserved."""
 
     ready: int
     waiting: int
@@ -21,6 +21,8 @@ class Backlog(msgspec.Struct, frozen=True, kw_only=True):
     planned: int
     in_flight: int
     devices: int
+    reserving_jobs: int = 0
+    reserved_nodes: int = 0
 
 
 class SchedulingLoop(Protocol):

@@ -36,6 +36,7 @@ from dra_scheduling.cycle.promised_jobs import PromisedJobs
 from dra_scheduling.cycle.provision import Provisioner
 from dra_scheduling.cycle.provision_state import ProvisionState
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
+from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
 from dra_scheduling.cycle.share_changes import ShareChanges
 from dra_scheduling.cycle.stale_gangs import StaleGangs
@@ -46,6 +47,7 @@ from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.holds import RESERVATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -109,12 +111,21 @@ class Scheduler:
         self._preemption = Preemption(
             self.cluster, settings.eviction, promises, known.paused_searches, self._evictions, self._holds.end_outdated
         )
+        reservations = Reservations(
+            self.cluster,
+            self._pods.queue,
+            lambda: self._preemption.occupants,
+            settings.reservation_seconds,
+            known.reserve,
+            reporter=reporter,
+        )
         self._turns = JobTurns(
             self.cluster,
             self._pods,
             self._provisioner,
             self._forced,
             self._preemption,
+            reservations=reservations,
             deadlines=deadlines,
             reporter=reporter,
         )
@@ -141,6 +152,7 @@ class Scheduler:
             self._evictions,
             self._disruptor,
             self._leaders,
+            reservations,
             self._holds,
             MixLearning(self.cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
         )
@@ -210,6 +222,8 @@ class Scheduler:
             planned=self._provisioner.depth if self._provisioner is not None else 0,
             in_flight=len(self._pods.in_flight),
             devices=self.cluster.ledger.taken_count,
+            reserving_jobs=len(self.cluster.reservations.terms),
+            reserved_nodes=self.cluster.holds.count_of(RESERVATION),
         )
 
     @property

@@ -18,6 +18,7 @@ from dra_scheduling.cycle.mix_learning import MixState
 from dra_scheduling.cycle.pending_pods import PendingState
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.provision_state import ProvisionState
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT, ReserveState
 from dra_scheduling.cycle.search_pauses import PausedSearch
 from dra_scheduling.cycle.share_changes import Shares
 from dra_scheduling.cycle.stale_gangs import StaleState
@@ -47,7 +48,8 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
 
     At most `cycle_pods` are decided in one call. `profile` is a score profile, as `scoring_named` reads it. Nodes
     are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
-    Both wait `republish_seconds` for the slices that a Ready node has lost.
+    Both wait `republish_seconds` for the slices that a Ready node has lost. A job reserves room once it has waited
+    `reservation_seconds`; never if that is negative.
     """
 
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
@@ -63,6 +65,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     grouping: Grouping = Grouping.SNAPSHOT
     staleness_seconds: float = DEFAULT_GRACE
     replacement_seconds: float = DEFAULT_SECONDS
+    reservation_seconds: float = DEFAULT_WAIT
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
     eviction: EvictionSettings = DEFAULT_EVICTION
@@ -105,6 +108,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     holds: tuple[Hold, ...] = ()
     writes_holds: bool = False
     replacements: ReplacementsState = ReplacementsState()
+    reserve: ReserveState = ReserveState()
     moves: tuple[HeldMove, ...] = ()
     """The moves among `holds`, in short. They are restored only where `holds` lacks them, as in older recordings."""
     paused_searches: dict[str, PausedSearch] = field(default_factory=dict)

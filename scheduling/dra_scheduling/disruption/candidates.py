@@ -182,7 +182,8 @@ def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -
         return "it replaces a node that is not gone yet"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
-    places = (f"a place is held {one.reason}" for one in view.cluster.holds.on(node.name) if one.pod is not None)
+    holds = view.cluster.holds.on(node.name)
+    places = (f"a place is held {one.reason}" for one in holds if one.pod or one.reservation)
     return next(places, "") or view.held_by_others(node.name)
 
 

@@ -20,6 +20,7 @@ from dra_scheduling.fit.device_waste import DeviceWaste
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.ranking import OnlyNodes
+from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.score_profiles import RuleScore
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
@@ -75,6 +76,7 @@ class RuleView(NamedTuple):
     limits: Callable[[Pod], Refusal | Headroom | None]
     gang_nodes: GangNodes | None = None
     waste: DeviceWaste | None = None
+    reservations: ReservedNodes | None = None
 
 
 class Rule(Generic[Prepared]):

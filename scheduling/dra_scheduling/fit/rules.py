@@ -28,6 +28,7 @@ from dra_scheduling.fit.node_volume_limits import NodeVolumeLimits
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
 from dra_scheduling.fit.pod_topology_spread import PodTopologySpread
 from dra_scheduling.fit.queue_limits import QueueLimitsRule
+from dra_scheduling.fit.reservation import Reservation
 from dra_scheduling.fit.rule import Check, DomainRule, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
 from dra_scheduling.fit.score_profiles import PACK, Profile
 from dra_scheduling.fit.taint_toleration import TaintToleration
@@ -59,6 +60,7 @@ RULES: tuple[Rule[Any], ...] = (
     NodeVolumeLimits(),
     VolumeBindingRule(),
     VolumeZone(),
+    Reservation(),
     PodTopologySpread(),
     InterPodAffinity(),
     AllocatedClaims(),

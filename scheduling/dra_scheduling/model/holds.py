@@ -9,6 +9,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
+RESERVATION = "reservation"
 """The kinds of holds. Each has one part of the loop that makes them."""
 CONTROLLER = "controller"
 """The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
@@ -32,6 +33,31 @@ class HoldCharge(Value, frozen=True, kw_only=True):
     amounts: dict[str, int] = {}
     priority: int = 0
     preemptibility: str = ""
+
+
+class ReservationTerms(Value, frozen=True, kw_only=True):
+    """Who passes a reservation. They are the same on all its nodes. `demand` is what the job adds to its queue."""
+
+    number: int = 0
+    """Tells it from the other reservations that exist at the same time."""
+    queue: str = ""
+    priority: int = 0
+    demand: dict[str, int] = {}
+    lent_until: float | None = None
+    """The last known end of the awaited pods. Pods that end by then may use the room."""
+    is_end_known: bool = False
+    """Whether the ends of all awaited pods are known."""
+
+
+class ReservedRoom(Value, frozen=True, kw_only=True):
+    """What a reserving job will take of one node, once the pods with the UIDs in `awaited` have ended."""
+
+    terms: ReservationTerms = ReservationTerms()
+    awaited: tuple[str, ...] = ()
+    amounts: dict[str, int] = {}
+    pools: tuple[str, ...] = ()
+    """The pools of its devices, as `driver/pool`."""
+    has_ports: bool = False
 
 
 class Hold(Value, frozen=True, kw_only=True):
@@ -65,6 +91,8 @@ class Hold(Value, frozen=True, kw_only=True):
     """The pod that had the place. `id` is its UID then, and the room is held only once it has left."""
     former_group: str = ""
     """The PodGroup of Kubernetes that this pod named."""
+    reservation: ReservedRoom | None = None
+    """It takes no room. A rule keeps other pods from what the job will need."""
 
     @property
     def key(self) -> ObjectKey:

@@ -62,7 +62,7 @@ class HeldRoom:
             self._topology.place(hold.key, PlacedPod(hold.pod, hold.node, is_nominated=True) if is_held else None)
             self._follow_former(hold, is_held=is_held)
             self._set_charge(hold, is_held=is_held)
-        elif hold.is_whole_node:
+        elif hold.is_whole_node or hold.reservation:
             self._changes.changed(hold.node)
 
     def _follow_former(self, hold: Hold, *, is_held: bool) -> None:

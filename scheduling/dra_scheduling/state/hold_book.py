@@ -54,6 +54,10 @@ class HoldBook:
         """Return the holds of one kind."""
         return list(self._by_kind[kind].values()) if kind in self._by_kind else []
 
+    def count_of(self, kind: str) -> int:
+        """Return the number of holds of one kind."""
+        return len(self._by_kind.get(kind, ()))
+
     def on(self, node: str) -> list[Hold]:
         """Return the holds on a node, by key."""
         return _in_order(self._by_node.get(node))
@@ -65,6 +69,15 @@ class HoldBook:
     def has_for(self, beneficiary: tuple[str, str, str]) -> bool:
         """Whether anything is held for a beneficiary or a job's key."""
         return beneficiary in self._by_beneficiary
+
+    def has_kind_for(self, beneficiary: tuple[str, str, str], kind: str) -> bool:
+        """Whether a hold of this kind is for the beneficiary."""
+        return any(one.kind == kind for one in self._by_beneficiary.get(beneficiary, {}).values())
+
+    @property
+    def is_in_trial(self) -> bool:
+        """Whether a statement is open."""
+        return self._journal.is_open
 
     def put(self, *holds: Hold) -> None:
         """Enter holds, each in place of the one with its key."""
@@ -150,7 +163,7 @@ def _in_order(holds: dict[ObjectKey, Hold] | None) -> list[Hold]:
 
 
 def _freed_by(hold: Hold) -> ClusterEvent:
-    if hold.is_whole_node:
+    if hold.is_whole_node or hold.reservation:
         return ClusterEvent.NODE
     if hold.pod is not None:
         return PLACE_FREED

@@ -139,6 +139,7 @@ def explain_with_supply(
 ) -> Explanation:
     """Return the explanation of a pod as the cluster is at this time (RFC 3339), nodes to be included."""
     cluster.holds.expire(seconds_of(now))
+    cluster.reservations.now = seconds_of(now)
     add_stand_ins(cluster, pod)
     pending = filter(cluster.is_pending, cluster.placements.pods.values())
     cluster.gang_nodes.update(node_holds(cluster, pending, {}, seconds_of(now)))

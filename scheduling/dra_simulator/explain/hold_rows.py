@@ -59,5 +59,8 @@ def holds_table(rows: Sequence[HoldRow]) -> Table:
 def _what(hold: Hold) -> str:
     if hold.is_whole_node:
         return "the whole node"
+    if hold.reservation:
+        until = hold.reservation.terms.lent_until
+        return "a reservation" + ("" if until is None else f", lent until {time_of(until)}")
     devices = sorted({one.device for each in hold.allocations.values() for one in held_by("", each).everything})
     return ", ".join((*(("room for a pod",) if hold.pod else ()), *devices))

@@ -3,6 +3,7 @@
 REMEDIES = {
     "NodeBeingSetUp": "the node is initialized",
     "NodeHeldForGang": "the gang has started, or the pod has a higher priority",
+    "NodeReserved": "the reserving job has started, or the pod ends in time or has a higher priority",
     "NodeUnschedulable": "the node is uncordoned",
     "NodeNameMismatch": "the pod does not name another node in spec.nodeName",
     "UntoleratedTaint": "the pod tolerates the taints of the node",

@@ -15,6 +15,8 @@ from dra_operator.metrics import (
     OUTCOMES,
     PLAN_SECONDS,
     QUEUE,
+    RESERVED_NODES,
+    RESERVING_JOBS,
     VICTIMS_IN_VAIN,
 )
 from dra_scheduling.basics.times import seconds_of
@@ -76,6 +78,8 @@ def measure(backlog: Backlog) -> None:
     QUEUE.labels("held").set(backlog.held)
     QUEUE.labels("planned").set(backlog.planned)
     IN_FLIGHT.set(backlog.in_flight)
+    RESERVING_JOBS.set(backlog.reserving_jobs)
+    RESERVED_NODES.set(backlog.reserved_nodes)
 
 
 def measure_waits(placed: Sequence[BindGroup], now: float) -> None:

@@ -329,6 +329,7 @@ def _loop_settings(
         # Without the CRD nobody could create the groups that pods would wait for.
         grouping=Grouping.WATCHED if settings.grouping and POD_GROUPS in served else Grouping.OFF,
         replacement_seconds=settings.replacement_seconds,
+        reservation_seconds=settings.reservation_seconds,
         staleness_seconds=settings.staleness_seconds,
         eviction=EvictionSettings(
             mode=settings.eviction,

@@ -1,0 +1,143 @@
+"""The pods that have waited long enough to reserve, in one line for each queue and kind of hardware."""
+
+import heapq
+from collections.abc import Iterable
+from hashlib import sha256
+
+from msgspec import json
+from msgspec.structs import replace
+
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.basics.times import doubling_pause, seconds_of
+from dra_scheduling.charges.device_measure import alternatives_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.order import JobPositions, JobTurn
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
+
+FIRST_PAUSE, LONGEST_PAUSE = 30.0, 900.0
+SPARE_ENTRIES = 100
+
+
+class RefusedPod(Value, frozen=True, kw_only=True):
+    """A pod that no node has taken `since` then. It joins a line at `due`, and has a `turn` while it is in one."""
+
+    pod: ObjectKey
+    uid: str
+    since: float
+    due: float
+    pauses: int = 0
+    line: str = ""
+    turn: JobTurn | None = None
+
+
+class OverdueLines:
+    """Heaps with outdated entries, which are skipped. All work is in proportion to the pods that change."""
+
+    def __init__(self, cluster: Cluster, seconds: float, state: Iterable[RefusedPod] = ()) -> None:
+        self._cluster, self._seconds = cluster, seconds
+        self.pods: dict[str, RefusedPod] = {}
+        self._timers: list[tuple[float, str]] = []
+        self._lines: dict[str, list[tuple[JobTurn, str]]] = {}
+        for one in state:
+            self._set(one)
+
+    def refused(self, pod: Pod, now: float, *, is_due: bool = False) -> bool:
+        """Note a refusal; return whether the pod has left its line, to join one again."""
+        known = self.pods.get(uid := pod.metadata.uid)
+        if known is None:
+            # An earlier scheduler has refused it, and the time that it has waited is not to be lost.
+            was_refused = is_due or any(
+                one.type == "PodScheduled" and one.status == "False" for one in pod.status.conditions
+            )
+            since = min(seconds_of(pod.metadata.creation_timestamp) or now, now) if was_refused else now
+            self._set(RefusedPod(pod=pod.key, uid=uid, since=since, due=now if is_due else since + self._seconds))
+            return False
+        if known.turn is None:
+            return False
+        job = self._cluster.jobs.job_of(pod)
+        if known.turn.negated_priority == -job.priority and known.turn.queue in {"", job.queue}:
+            return False
+        self._set(replace(known, turn=None, due=now))
+        return True
+
+    def drop(self, uid: str) -> bool:
+        """Forget a pod; return whether it was in a line."""
+        known = self.pods.pop(uid, None)
+        return known is not None and known.turn is not None
+
+    def pause(self, uids: Iterable[str], now: float) -> None:
+        """Take pods that cannot reserve out of their lines for a while, so that they hold up no others."""
+        for one in filter(None, map(self.pods.get, uids)):
+            due = now + doubling_pause(one.pauses + 1, FIRST_PAUSE, LONGEST_PAUSE)
+            self._set(replace(one, turn=None, due=due, pauses=one.pauses + 1))
+
+    def next_time(self) -> float | None:
+        """Return when the next pod joins a line."""
+        timers = self._timers
+        while timers and ((one := self.pods.get(timers[0][1])) is None or one.turn or one.due != timers[0][0]):
+            heapq.heappop(timers)
+        return timers[0][0] if timers else None
+
+    def advance(self, now: float) -> bool:
+        """Let the pods join that are due; return whether the first of a line has changed."""
+        positions, is_changed = None, False
+        while (due := self.next_time()) is not None and due <= now:
+            one = self.pods[heapq.heappop(self._timers)[1]]
+            if (pod := self.pending(one)) is None:
+                del self.pods[one.uid]
+                continue
+            positions = positions or JobPositions(self._cluster)
+            one = replace(one, line=_line_of(self._cluster, pod), turn=positions.turn(pod, one.since))
+            self._set(one)
+            is_changed |= self.first(one.line) is one
+        return is_changed
+
+    def pending(self, one: RefusedPod) -> Pod | None:
+        """Return the pod if it still waits."""
+        pod = self._cluster.pod(one.pod)
+        return pod if pod is not None and pod.metadata.uid == one.uid and self._cluster.is_pending(pod) else None
+
+    def first(self, line: str) -> RefusedPod | None:
+        """Return the first pod of a line."""
+        heap = self._lines.get(line, [])
+        while heap:
+            turn, uid = heap[0]
+            one = self.pods.get(uid)
+            if one is not None and one.turn == turn and one.line == line:
+                if self.pending(one):
+                    return one
+                del self.pods[uid]
+            heapq.heappop(heap)
+        self._lines.pop(line, None)
+        return None
+
+    def firsts(self) -> list[RefusedPod]:
+        """Return the first pod of each line."""
+        return list(filter(None, map(self.first, list(self._lines))))
+
+    def _set(self, one: RefusedPod) -> None:
+        self.pods[one.uid] = one
+        most = 2 * len(self.pods) + SPARE_ENTRIES
+        if one.turn is None:
+            heapq.heappush(self._timers, (one.due, one.uid))
+            if len(self._timers) > most:
+                self._timers = sorted((each.due, uid) for uid, each in self.pods.items() if each.turn is None)
+            return
+        heap = self._lines.setdefault(one.line, [])
+        heapq.heappush(heap, (one.turn, one.uid))
+        if len(heap) > most:
+            heap[:] = sorted({each for each in heap if each[1] in self.pods})
+
+
+def _line_of(cluster: Cluster, pod: Pod) -> str:
+    """Return a name that is equal for the pods of one queue which select the same nodes and devices, however many."""
+    claims, spec = filter(None, map(cluster.claims.get, claim_keys(pod).values())), pod.spec
+    requests = (request for claim in claims for request in claim.spec.devices.requests)
+    devices = {(one.device_class_name, repr(one.selectors)) for each in requests for _, one in alternatives_of(each)}
+    extended = sorted(filter(is_extended_name, pod_requests(pod).amounts))
+    queue = cluster.jobs.job_of(pod).queue if cluster.queues else ""
+    wishes = queue, spec.node_selector, spec.affinity.node_affinity, spec.tolerations, sorted(devices), extended
+    return sha256(json.encode(wishes, order="sorted")).hexdigest()[:16]

@@ -1,0 +1,145 @@
+"""The reservations in the book of holds: whose they are, and which pods may use their nodes."""
+
+from collections.abc import Hashable, Iterator
+from contextlib import contextmanager
+from enum import IntEnum
+from math import inf
+from typing import NamedTuple
+
+from dra_scheduling.basics.mappings import plus
+from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.run_times import end_of
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.holds import RESERVATION, Hold, ReservationTerms
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.queues.fair_shares import FairShares
+from dra_scheduling.state.hold_book import HoldBook
+from dra_scheduling.state.node_state import DAEMON_SET
+
+
+class ShareRank(IntEnum):
+    """Where a queue would be with a job. As in the order of the queues, the lowest rank comes first."""
+
+    WITHIN_QUOTA = 0
+    WITHIN_SHARE = 1
+    ABOVE_SHARE = 2
+
+
+class JobReservation(NamedTuple):
+    """The nodes that are reserved for one job, sorted."""
+
+    nodes: tuple[str, ...]
+    terms: ReservationTerms
+
+    @property
+    def free_at(self) -> float | None:
+        """When the room is expected to be free, None if that is unknown. The time is past if a pod is overdue."""
+        return self.terms.lent_until if self.terms.is_end_known else None
+
+
+class ReservedNodes:
+    """Follows the book. Until `now` is set, no pod counts as ending in time."""
+
+    def __init__(self, book: HoldBook, charges: ClusterCharges, shares: FairShares) -> None:
+        self._book, self._charges, self._shares = book, charges, shares
+        self.sources = charges.sources
+        self.now = inf
+        self.terms: dict[tuple[str, str, str], ReservationTerms] = {}
+        """By the key of each job that has a reservation."""
+        self._is_waived = False
+        self._ranks: dict[Hashable, ShareRank] = {}
+        self._revisions: object = None
+        book.watchers.append(self._changed)
+
+    def holds_of(self, job: tuple[str, str, str]) -> list[Hold]:
+        """Return the holds of a job's reservation, by node."""
+        return [one for one in self._book.held_for(job) if one.kind == RESERVATION]
+
+    def of(self, job: tuple[str, str, str]) -> JobReservation | None:
+        """Return the reservation of the job with this key."""
+        terms = self.terms.get(job)
+        return terms and JobReservation(tuple(one.node for one in self.holds_of(job)), terms)
+
+    def on(self, node: str) -> Hold | None:
+        """Return the hold by which a node is reserved."""
+        if node not in self._book.nodes:
+            return None
+        return next((one for one in self._book.on(node) if one.reservation), None)
+
+    @contextmanager
+    def waived(self) -> Iterator[None]:
+        """Let all pods pass within the block. No hold changes, so the answers of nodes stay valid."""
+        before, self._is_waived = self._is_waived, True
+        try:
+            yield
+        finally:
+            self._is_waived = before
+
+    def closed_to(self, pod: Pod) -> list[int]:
+        """Return the numbers of the reservations that keep the pod out, sorted."""
+        owner, jobs = pod.metadata.controller, self.sources.jobs
+        if self._is_waived or (owner is not None and owner.kind == DAEMON_SET) or is_system_pod(pod):
+            return []
+        job, end = jobs.job_of(pod), end_of(jobs, pod, self.now)
+        closed = (
+            terms.number
+            for key, terms in self.terms.items()
+            if key != job.key
+            and not (end and terms.lent_until is not None and end.time <= terms.lent_until)
+            and not self.outranks(job, pod, terms)
+        )
+        return sorted(set(closed))
+
+    def outranks(self, job: Job, pod: Pod, terms: ReservationTerms) -> bool:
+        """Whether the pod's job passes a reservation however long it runs: by priority, or by its queue's share."""
+        if job.priority > terms.priority:
+            return True
+        if job.queue == terms.queue or not self.sources.tree:
+            return False
+        own = self.rank_of(job, pod)
+        key = (terms.queue, *terms.demand.items())
+        if key not in self._ranks:
+            self._ranks[key] = self._rank(terms.queue, terms.demand)
+        return own < self._ranks[key]
+
+    def rank_of(self, job: Job, pod: Pod) -> ShareRank:
+        """Return where the queue would be after the pod's turn. During a trial, the answer from before it holds."""
+        if not self.sources.tree:
+            return ShareRank.WITHIN_QUOTA
+        self.refresh()
+        key = job.key if job.is_gang else pod.metadata.uid
+        if key not in self._ranks:
+            self._ranks[key] = self._rank(job.queue, self.demand_of(job, pod))
+        return self._ranks[key]
+
+    def refresh(self) -> None:
+        """Forget the ranks if charges or shares have changed, other than by trial."""
+        if not self._book.is_in_trial and self._revisions != (revisions := self._shares.revisions):
+            self._ranks, self._revisions = {}, revisions
+
+    def demand_of(self, job: Job, pod: Pod) -> Amounts:
+        """Return what the pod's turn adds to the charges of its queue."""
+        jobs, placements = self.sources.jobs, self.sources.placements
+        if not self.sources.tree:
+            return NO_AMOUNTS
+        if not job.is_gang or (missing := job.root.lacking(jobs.tally(job).counts)) <= 1:
+            return self._charges.demand((pod,))
+        alive = (one for one in jobs.members(job) if not (one.is_finished or one.metadata.is_deleting))
+        return self._charges.demand([one for one in alive if not placements.is_committed(one.key)][:missing])
+
+    def _rank(self, queue: str, demand: Amounts) -> ShareRank:
+        table = self._shares.current()
+        if table.tree.refusal(queue) is not None:
+            return ShareRank.ABOVE_SHARE
+        then = plus(table.charges.staying(queue), demand)
+        bounds = table.deserved(queue), table.entitled(queue)
+        wanted = [name for name, amount in demand.items() if amount]
+        return ShareRank(sum(any(then[name] > bound.get(name, 0) for name in wanted) for bound in bounds))
+
+    def _changed(self, before: Hold | None, now: Hold | None) -> None:
+        if before and before.reservation and not self._book.has_kind_for(before.beneficiary, RESERVATION):
+            self.terms.pop(before.beneficiary, None)
+        if now and now.reservation:
+            self.terms[now.beneficiary] = now.reservation.terms

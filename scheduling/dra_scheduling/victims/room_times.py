@@ -1,0 +1,231 @@
+"""When nodes will have room for a job, if their pods end as expected and no others start. Nobody is evicted for this.
+
+Counting proposes the nodes, and the rules confirm them in a trial in which the awaited pods are gone.
+"""
+
+import heapq
+from bisect import bisect_left
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from math import inf
+from typing import NamedTuple
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
+from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.termination import MIRROR
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.state.node_state import DAEMON_SET
+from dra_scheduling.victims.bounds import DemandRooms
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.trials import Trials
+
+OVERDUE_SECONDS = 900.0
+"""A pod that is overdue for longer has no known end."""
+TRIAL_STEPS = 200_000
+TRIED_DOMAINS = 4
+
+
+class PodEnd(NamedTuple):
+    """When an occupant is expected to leave; infinite if that is unknown."""
+
+    time: float
+    occupant: Occupant
+
+
+class RoomSlot(NamedTuple):
+    """Room for one more pod on a node: at minus infinity if it is free now, at infinity if the time is unknown.
+
+    `awaited` are all pods that leave the node before, and `weight` is their number plus that of their devices.
+    """
+
+    time: float
+    weight: int
+    awaited: tuple[PodEnd, ...]
+
+
+class FreeRoom(NamedTuple):
+    """By node, how many pods of a job it will take, and which pods leave before.
+
+    `assignments` are empty as long as only counting says so.
+    """
+
+    pods: Mapping[str, int]
+    awaited: Mapping[str, Sequence[PodEnd]]
+    assignments: tuple[Assignment, ...] = ()
+    is_counted: bool = True
+    """Whether counting alone finds this room."""
+
+    @property
+    def time(self) -> float:
+        """When all of it is free, as for a `RoomSlot`."""
+        return max((one.time for some in self.awaited.values() for one in some), default=-inf)
+
+
+class RoomTimes:
+    """The answers for one job at one time. What is found out about a node is kept until it changes."""
+
+    def __init__(
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        now: float,
+        staying: frozenset[str] = frozenset(),
+        since: float = inf,
+    ) -> None:
+        """`staying` are the UIDs of pods that are not expected to end. The job has waited `since` then.
+
+        The preemptor's classes must be those of `ReservedNodes.waived`. No statement may be open.
+        """
+        occupants.refresh()
+        cluster, demand, job = occupants.cluster, preemptor.demands[0], preemptor.job
+        self._occupants, self._cluster, self._preemptor = occupants, cluster, preemptor
+        self._now, self._staying, self._since = now, staying, since
+        self._counts = DemandRooms(occupants, demand).helpful(cluster.nodes)
+        self._own = {one.node for one in cluster.holds.held_for(job.key)}
+        members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
+        self._special = self._own.union(*members)
+        self._kept: dict[str, tuple[float, list[RoomSlot]]] = occupants.table((RoomSlot, demand, staying))
+        self._slots: dict[str, list[RoomSlot]] = {}
+        self.steps = len(cluster.nodes)
+
+    @property
+    def nodes(self) -> Collection[str]:
+        """The nodes that could take a pod of the job if they were empty."""
+        return self._counts.keys()
+
+    def slots(self) -> Mapping[str, Sequence[RoomSlot]]:
+        """Return, by node, when it has room for the job's first, second ... pod. Counting errs towards early."""
+        if not self._slots:
+            self._slots = {node: self._slots_on(node, counts) for node, counts in self._counts.items()}
+        return self._slots
+
+    def counted(self, closed: Collection[str] = ()) -> list[tuple[FreeRoom, Collection[str]]]:
+        """Return the room that is free first by counting, with its domain's open nodes, for the best few domains."""
+        slots, found = self.slots(), []
+        for domain in (slots,) if self._preemptor.domains is None else self._preemptor.domains:
+            nodes = [node for node in domain if node in slots and node not in closed]
+            if room := self._first_slots(nodes):
+                found.append((room, nodes))
+        # Of equal ones, the job keeps what it has.
+        found.sort(key=lambda one: (one[0].time, _weight(one[0]), self._own.isdisjoint(one[0].pods)))
+        return found[:TRIED_DOMAINS]
+
+    def soonest(self, counted: Iterable[tuple[FreeRoom, Collection[str]]], *, may_search: bool) -> FreeRoom | None:
+        """Return the first `counted` room that the rules confirm, or what a search of its domain finds instead."""
+        for room, nodes in counted:
+            if found := self._confirmed(room) or (self._searched(nodes) if may_search else None):
+                is_same = found.pods == room.pods and found.time == room.time and _weight(found) == _weight(room)
+                return found._replace(is_counted=is_same)
+        return None
+
+    def _confirmed(self, room: FreeRoom) -> FreeRoom | None:
+        """Return the room with the job's placement in it, None if the rules refuse that."""
+        with self._cluster.statement() as statement:
+            trials = Trials(self._cluster, statement, self._preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
+            found = _tried(trials, [one for some in room.awaited.values() for one in some], room.pods)
+        self.steps += trials.steps
+        return found
+
+    def _searched(self, nodes: Collection[str]) -> FreeRoom | None:
+        """Return the room that is free first on these nodes by the rules alone, for jobs that counting misjudges."""
+        ends = {node: self.ends_on(node) for node in nodes}
+        # Where ends are unknown, one node after the other is emptied.
+        order = {node: (node not in self._own, len(some), node) for node, some in ends.items()}
+        leaving = sorted(
+            (one for some in ends.values() for one in some), key=lambda one: (one.time, order[one.occupant.node])
+        )
+        with self._cluster.statement() as statement:
+            trials = Trials(self._cluster, statement, self._preemptor.pods, SearchBudget(steps=TRIAL_STEPS))
+
+            def fits(count: int) -> bool:
+                return _tried(trials, leaving[:count], nodes) is not None
+
+            low, high = 0, min(self._preemptor.count, len(leaving))
+            while not (is_found := fits(high)) and high < len(leaving) and not trials.is_spent:
+                low, high = high + 1, min(2 * high, len(leaving))
+            found = None
+            if is_found:
+                found = _tried(trials, leaving[: bisect_left(range(high), 1, low, key=fits)], nodes)
+            # Closing these nodes is of no use if the job also needs pods elsewhere to end.
+            found = found and _tried(trials, [one for some in found.awaited.values() for one in some], found.pods)
+        self.steps += trials.steps
+        return found
+
+    def ends_on(self, node: str) -> list[PodEnd]:
+        """Return the occupants of a node that will leave, the first one first."""
+        found = (PodEnd(time, one) for one in self._occupants.on[node] if (time := self._end(one)) is not None)
+        return sorted(found, key=lambda one: (one.time, one.occupant.started, one.occupant.uid))
+
+    def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
+        count, own, slots = self._preemptor.count, self._own, self._slots
+        every = (
+            (time, weight if time == inf else 0, node not in own, node)
+            for node in nodes
+            for time, weight, _ in slots[node]
+        )
+        pods = Counter(one[-1] for one in heapq.nsmallest(count, every))
+        if pods.total() < count:
+            return None
+        return FreeRoom(dict(pods), {node: slots[node][number - 1].awaited for node, number in pods.items()})
+
+    def _slots_on(self, node: str, counts: NodeCounts) -> list[RoomSlot]:
+        is_plain = node not in self._special
+        if is_plain and (kept := self._kept.get(node)) and self._now <= kept[0]:
+            return kept[1]
+        ends, free, count = self.ends_on(node), dict(counts.free), self._preemptor.count
+        slots, weight = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count), 0
+        for number, (time, one) in enumerate(ends, start=1):
+            weight += 1 + one.size
+            for name in free:
+                free[name] += one.gain.get(name, 0)
+            if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
+                slots += [RoomSlot(time, weight, tuple(ends[:number]))] * more
+        if is_plain:
+            self._kept[node] = min(map(self._holds_until, ends), default=inf), slots
+        return slots
+
+    def _holds_until(self, end: PodEnd) -> float:
+        """Return until when a pod's expected end stays the same."""
+        if not end.occupant.pod.status.start_time:
+            return self._now
+        return end.time if end.time >= self._now else end.time + OVERDUE_SECONDS
+
+    def _end(self, one: Occupant) -> float | None:
+        """Return when an occupant leaves, None for never."""
+        jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
+        if one.hold is not None:
+            # The job's own places are lent to it in its turn.
+            return -inf if one.hold.beneficiary == job.key else inf
+        if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
+            return None
+        if one.node in self._own and not pod.metadata.is_deleting:
+            first = run_time_of(jobs, pod).end(start_of(pod, now))
+            # If the job gave up its nodes for every wrong estimate, or lent them anew, it might never start.
+            if first is not None and now <= first.time + max(first.time - self._since, OVERDUE_SECONDS):
+                return first.time
+        if (end := end_of(jobs, pod, now)) is not None:
+            return end.time if now <= end.time + OVERDUE_SECONDS else inf
+        return None if _is_agent(pod) or jobs.wanted_pods(pod) is not None else inf
+
+
+def _tried(trials: Trials, leaving: Sequence[PodEnd], nodes: Collection[str]) -> FreeRoom | None:
+    trials.evict_only(one.occupant for one in leaving)
+    assignments = trials.place(nodes)
+    pods = Counter(one.node for one in assignments)
+    awaited: dict[str, list[PodEnd]] = {node: [] for node in pods}
+    for one in leaving:
+        if one.occupant.node in awaited:
+            awaited[one.occupant.node].append(one)
+    return FreeRoom(dict(pods), awaited, assignments) if assignments else None
+
+
+def _weight(room: FreeRoom) -> int:
+    return sum(1 + one.occupant.size for some in room.awaited.values() for one in some if one.time == inf)
+
+
+def _is_agent(pod: Pod) -> bool:
+    owner = pod.metadata.controller
+    return (owner is not None and owner.kind == DAEMON_SET) or MIRROR in pod.metadata.annotations
