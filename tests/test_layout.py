@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
 from importlib.metadata import packages_distributions
+from itertools import chain
 from pathlib import Path
 
 import grimp
@@ -87,7 +88,8 @@ def test_the_graph_of_imports_has_no_cycle() -> None:
 
 
 def dependencies() -> dict[str, Requirement]:
-    declared = map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"])
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    declared = map(Requirement, chain(project["dependencies"], *project["optional-dependencies"].values()))
     return {canonicalize_name(one.name): one for one in declared}
 
 

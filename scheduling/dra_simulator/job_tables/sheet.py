@@ -160,8 +160,8 @@ def _columns_of(titles: Sequence[str], line: int) -> dict[JobField, SheetColumn]
 
 def _records(lines: Sequence[str], first: int, separator: str, *, is_plain: bool) -> Iterator[tuple[int, list[str]]]:
     """Yield the cells of each row with its line, without empty rows, comments and rules."""
-    quoting = csv.QUOTE_NONE if is_plain else csv.QUOTE_MINIMAL
-    reader = csv.reader(islice(lines, first, None), delimiter=separator, skipinitialspace=True, quoting=quoting)
+    quote = None if is_plain else '"'
+    reader = csv.reader(islice(lines, first, None), delimiter=separator, skipinitialspace=True, quotechar=quote)
     line = first + 1
     try:
         for record in reader:
