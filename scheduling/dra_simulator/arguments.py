@@ -34,6 +34,11 @@ LATER_FLAGS = frozenset(
     {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"}
 )
 """Flags that give way where an abbreviation also fits an older one, so that `--s` still is `--scheduler-name`."""
+REPLAY_FLAGS = frozenset(
+    {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
+    | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"}
+)
+"""These came later still."""
 EPILOG = """\
 Flags may also stand before the command, as in `%(prog)s --context prod -n team-a claims`.
 `%(prog)s COMMAND --help` describes a command, with examples.
@@ -73,7 +78,8 @@ class _CommandParser(argparse.ArgumentParser):
 
     def _get_option_tuples(self, option_string: str) -> list[Any]:
         found = super()._get_option_tuples(option_string)
-        return [one for one in found if one[1] not in LATER_FLAGS] or found
+        later = [one for one in found if one[1] in LATER_FLAGS or one[1] in REPLAY_FLAGS]
+        return [one for one in found if one not in later] or [one for one in later if one[1] in LATER_FLAGS] or found
 
 
 class _ProgramParser(argparse.ArgumentParser):

@@ -26,9 +26,14 @@ def run_simulate(arguments: argparse.Namespace) -> int:
     loaded = load(arguments.paths)
     if loaded.problems and not loaded.manifests:
         raise UnusableInputError(*each_once(loaded.problems))
-    from dra_simulator.simulation_output import print_simulation  # noqa: PLC0415  see above
+    if vars(arguments).get("jobs") is None:
+        from dra_simulator.simulation_output import print_simulation  # noqa: PLC0415  see above
 
-    is_stuck = print_simulation(loaded, arguments)
+        is_stuck = print_simulation(loaded, arguments)
+    else:
+        from dra_simulator.job_replay.replay_command import print_replay  # noqa: PLC0415  see above
+
+        is_stuck = print_replay(loaded, arguments)
     return SAYS_NO if arguments.fail_on_pending and is_stuck else DONE
 
 

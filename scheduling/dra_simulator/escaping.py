@@ -24,19 +24,19 @@ class EscapingStream(io.TextIOBase):
     """Stands for standard error. Each write is one line, so a line break is kept only at its end."""
 
     def __init__(self, stream: TextIO) -> None:
-        self._stream = stream
+        self.unescaped = stream
 
     def write(self, text: str) -> int:
         """Write the text, escaped."""
         line = text.removesuffix("\n")
-        self._stream.write(escaped(line) + text[len(line) :])
+        self.unescaped.write(escaped(line) + text[len(line) :])
         return len(text)
 
     def flush(self) -> None:
         """Flush the stream behind this one."""
-        if not self._stream.closed:
-            self._stream.flush()
+        if not self.unescaped.closed:
+            self.unescaped.flush()
 
     def fileno(self) -> int:
         """Return the descriptor of the stream behind this one, for programs that are started with it."""
-        return self._stream.fileno()
+        return self.unescaped.fileno()

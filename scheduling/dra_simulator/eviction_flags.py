@@ -16,6 +16,9 @@ def add_eviction_flags(command: argparse.ArgumentParser) -> None:
         "--no-brake", action="store_true", help="evict a job however often it was before, as DRA_EVICTION_BRAKE=false"
     )
     command.add_argument(
+        "--no-consolidation", action="store_true", help="move no pod to make room, as DRA_POD_CONSOLIDATION=false"
+    )
+    command.add_argument(
         "--prefer",
         choices=[one.value for one in Prefer],
         default=DEFAULT_EVICTION.prefer.value,
@@ -52,6 +55,7 @@ def eviction_of(arguments: argparse.Namespace) -> EvictionSettings:
         mode=mode,
         prefer=Prefer(arguments.prefer),
         budgets=BudgetPolicy(arguments.budgets),
+        consolidation=not vars(arguments).get("no_consolidation"),
         brake=not arguments.no_brake,
     )
 

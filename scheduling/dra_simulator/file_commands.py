@@ -1,10 +1,12 @@
 """Help and flags of the commands that work on files alone: `simulate`, `check` and `replay`."""
 
 import argparse
+from pathlib import Path
 
 from dra_simulator.command import Command, add_namespace, add_output
 from dra_simulator.eviction_flags import add_duration, add_eviction_flags
 from dra_simulator.install.shipped_files import EXAMPLE
+from dra_simulator.replay_flags import add_replay_flags, settle_replay
 from dra_simulator.scheduler_flags import (
     add_gates,
     add_gpu,
@@ -24,31 +26,37 @@ def _add_simulate(simulate: argparse.ArgumentParser) -> None:
         const=str(EXAMPLE),
         help="read the shipped example: ten GPUs, two gangs and two pods (dra install --sample example prints it)",
     )
-    add_gates(simulate)
-    add_gpu(simulate)
+    _add_settings(simulate)
     add_scheduler_names(simulate)
-    add_topology_args(simulate)
     add_now(simulate, "that of the dump, or else just after the last object was created")
-    add_scoring(simulate)
     simulate.add_argument("--all-pods", action="store_true", help="schedule the pods of other schedulers, too")
     simulate.add_argument("--explain", metavar="POD", help="explain the decision for one pod (NAME or NAMESPACE/NAME)")
     simulate.add_argument("--trace", metavar="FILE", help="write each step of the search to a file, as JSON lines")
-    simulate.add_argument("--fail-on-pending", action="store_true", help="exit with 1 if a pod stays pending")
+    simulate.add_argument("--fail-on-pending", action="store_true", help="exit with 1 if a pod or job stays pending")
     simulate.add_argument(
         "--launch",
         action="store_true",
         help="simulate launching the planned NodeClaims and provisioning Immediate volumes, "
         "then reschedule until the result is stable",
     )
-    simulate.add_argument(
+    add_duration(simulate)
+    add_replay_flags(simulate)
+
+
+def _add_settings(command: argparse.ArgumentParser) -> None:
+    """Add the flags of `simulate` that `--compare` may change."""
+    add_gates(command)
+    add_gpu(command)
+    add_topology_args(command)
+    add_scoring(command)
+    add_eviction_flags(command)
+    command.add_argument(
         "--without-node",
         metavar="NAME",
         action="append",
         default=[],
-        help="show where the pods of this node would go if it were removed (may be repeated)",
+        help="show where the pods of this node would go if it were removed; with --jobs, remove it (may be repeated)",
     )
-    add_eviction_flags(simulate)
-    add_duration(simulate)
 
 
 def _add_check(check: argparse.ArgumentParser) -> None:
@@ -99,6 +107,16 @@ def _settle_paths(arguments: argparse.Namespace) -> None:
         raise ValueError("expected something to read, as PATH or -f PATH")
 
 
+def _settle_simulate(arguments: argparse.Namespace) -> None:
+    if arguments.jobs is not None and not (arguments.paths or arguments.words):
+        if Path(arguments.jobs).suffix not in {".yaml", ".yml", ".json"}:
+            raise ValueError("expected the nodes to run the jobs on, as PATH or -f PATH: `dra dump` prints them")
+        # A dump has both.
+        arguments.words = [arguments.jobs]
+    _settle_paths(arguments)
+    settle_replay(arguments, _add_settings)
+
+
 SIMULATE = Command(
     name="simulate",
     summary="simulate scheduling on files",
@@ -111,11 +129,13 @@ SIMULATE = Command(
         ("which nodes would be launched, and what runs there", "dra simulate cluster.yaml new-job.yaml --launch"),
         ("who would be evicted, and who comes back", "dra dump | dra simulate - new-job.yaml --evict"),
         ("what if this node went away", "dra dump | dra simulate - --without-node node-7"),
+        ("how would last week's jobs have fared", "dra dump | dra simulate - --jobs week.csv"),
+        ("what if we bought 8 more nodes", "dra dump | dra simulate - --jobs week.csv --compare nodes=+8"),
     ),
     notes="exit codes: 0 done; 1 a pod stays pending and --fail-on-pending is given; 2 input cannot be used",
     run="dra_simulator.commands:run_simulate",
     add_arguments=_add_simulate,
-    settle=_settle_paths,
+    settle=_settle_simulate,
 )
 CHECK = Command(
     name="check",

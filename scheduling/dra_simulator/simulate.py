@@ -96,7 +96,7 @@ def simulate(  # noqa: PLR0913 - independent options, each with a default
     """
     if nodes is Nodes.LAUNCHED:
         world = with_immediate_volumes(world)
-    played = SimulatedCluster(_objects(world, whose), _settings(world, features, profile), watchers, world.now)
+    played = SimulatedCluster(_objects(world, whose), settings_of(world, features, profile), watchers, world.now)
     if seconds is None:
         played.plan()
     if nodes is Nodes.LAUNCHED:
@@ -141,13 +141,14 @@ def cluster_of(
     world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
 ) -> Cluster:
     """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
-    cluster = _settings(world, features, profile).new_cluster()
+    cluster = settings_of(world, features, profile).new_cluster()
     for value in _objects(world, whose):
         cluster.apply(value)
     return cluster
 
 
-def _settings(world: World, features: Features, profile: str) -> SchedulerSettings:
+def settings_of(world: World, features: Features, profile: str) -> SchedulerSettings:
+    """Return the settings of the scheduler in this world."""
     return SchedulerSettings(
         scheduler_names=world.scheduler_names,
         features=features,

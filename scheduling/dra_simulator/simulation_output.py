@@ -34,11 +34,7 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
 
     Raises `UnusableInputError` where some of the input cannot be used, once the rest has been scheduled without it.
     """
-    world = complete(loaded, arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names)
-    world = msgspec.structs.replace(
-        world, topology_args=topology_args_of(arguments), gpu=arguments.gpu, eviction=eviction_of(arguments)
-    )
-    world = strictly(world) if is_strict(arguments) else world
+    world = world_of(loaded, arguments)
     if world.problems and not world.objects:
         raise UnusableInputError(*world.problems)
     listener = _listener(world, arguments.explain, arguments.namespace)
@@ -76,6 +72,15 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         raise UnusableInputError(*world.problems)
     mention_ignored(world)
     return is_stuck
+
+
+def world_of(loaded: Loaded, arguments: argparse.Namespace) -> World:
+    """Return the objects of the input, with the settings that the flags give."""
+    world = complete(loaded, arguments.namespace, arguments.now, scheduler_names=arguments.scheduler_names)
+    world = msgspec.structs.replace(
+        world, topology_args=topology_args_of(arguments), gpu=arguments.gpu, eviction=eviction_of(arguments)
+    )
+    return strictly(world) if is_strict(arguments) else world
 
 
 def _listener(world: World, name: str | None, namespace: str) -> Listener | None:

@@ -6,6 +6,7 @@ from math import ceil
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.resource_names import is_explicit_name
 from dra_scheduling.model.node_selectors import Taint, Toleration
@@ -49,6 +50,14 @@ class JobShapes:
         if self._problems:
             raise UnusableInputError(*self._problems)
         self.tolerations = _tolerations(cluster)
+
+    @property
+    def uncharged(self) -> list[str]:
+        """The classes of the jobs that no quota counts, in a cluster with Queues."""
+        tree = self._cluster.queues
+        measure = DeviceMeasure((self._cluster.charges.gpu, *tree.device_resources.values()))
+        names = set(self.classes.values()) if tree else ()
+        return sorted(name for name in names if not measure.counting(name, name))
 
     def pods_of(self, row: JobRow) -> tuple[PodSize, ...]:
         """Return the pods of a job. Cpus and memory go with the GPUs."""

@@ -1,7 +1,7 @@
 """Plays the users and the Job controller: jobs arrive, run, are evicted, return and end."""
 
 import heapq
-from collections import Counter
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
@@ -16,7 +16,7 @@ from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.state.assignments import Assignment
-from dra_simulator.job_replay.job_objects import JobObjects, job_name
+from dra_simulator.job_replay.job_objects import NAMESPACE, JobObjects, job_name
 from dra_simulator.job_replay.job_shapes import JobShapes, PodSize
 from dra_simulator.job_replay.replay_options import ReplayOptions
 from dra_simulator.job_replay.replay_result import JobEviction, JobOutcome, run_seconds
@@ -113,8 +113,9 @@ class PlayedJobs:
         """Record the jobs that still wait as unfinished, each with what the scheduler said last."""
         for job in list(self._live.values()):
             said = (self._played.outcomes.get(key) for key in job.pods)
-            messages = Counter(one.message for one in said if one is not None and not isinstance(one, Assignment))
-            self._record(job, None, " ".join(next(iter(messages), "it was never decided").split()))
+            messages = (one.message for one in said if one is not None and not isinstance(one, Assignment))
+            message, name = " ".join(next(messages, "it never had a turn").split()), job_name(job.index)
+            self._record(job, None, job.row.name.join(re.split(rf"(?:{NAMESPACE}/)?{name}(?:-\d+-\d+)?", message)))
 
     def owns(self, pod: Pod) -> bool:
         """Whether the pod is of one of these jobs."""

@@ -31,7 +31,6 @@ from dra_simulator.problems import InputProblem, UnusableInputError
 
 FIRST_DAY = seconds_of("2001-01-01T00:00:00Z")
 """Where a table without dates begins, unless the objects are younger."""
-DISRUPTION_SECONDS = 60.0
 PATIENCE_SECONDS = 7_200.0
 """The replay ends when jobs have waited so long in a cluster where none runs and none is to come."""
 
@@ -81,9 +80,9 @@ class JobReplay:
         if not self.rows:
             raise UnusableInputError(InputProblem(file, "", "", "expected at least one job"))
         if any(isinstance(one, NodePool) for one in there):
-            interval = settings.disruption_seconds or DISRUPTION_SECONDS
+            interval = settings.disruption_seconds or options.disruption_seconds
             settings = replace(settings, plan=settings.plan or PlanSettings(), disruption_seconds=interval)
-        self.start = float(floor(max(self.rows[0].submit, seconds_of(time_after(there)), FIRST_DAY)))
+        self.start = float(floor(max(self.rows[0].submit, options.now or seconds_of(time_after(there)), FIRST_DAY)))
         """When the first job arrives, in seconds since 1970."""
         self._played = SimulatedCluster(there, settings, watchers, time_of(self.start), self._scheduler_of)
         self.cluster, self.api = self._played.cluster, self._played.api

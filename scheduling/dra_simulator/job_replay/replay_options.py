@@ -4,19 +4,23 @@ import msgspec
 
 
 class ReplayOptions(msgspec.Struct, frozen=True, kw_only=True):
-    """Each field is a flag of `dra simulate --jobs`."""
+    """The flags of `dra simulate --jobs`."""
 
     checkpoint_seconds: float = 3_600.0
     """A job saves its work at this interval from its start; 0 is never."""
     annotates_checkpoints: bool = False
     """Whether jobs tell the scheduler of their checkpoints."""
     launch_seconds: float = 180.0
+    disruption_seconds: float = 300.0
+    """How often nodes to remove are looked for. At the operator's 10 seconds that would be nearly all of a replay."""
     gpus_per_pod: int = 0
     """For jobs without a number of nodes; 0 is as many as the largest node has."""
     device_classes: tuple[tuple[str, str], ...] = ()
     """What the table calls a class, and its DeviceClass or extended resource. The empty name is the default."""
     node_price: float | None = None
     """By the hour, for nodes that no InstanceType has a price for."""
+    now: float = 0.0
+    """The earliest time of the first arrival, in seconds since 1970."""
 
 
 DEFAULT_OPTIONS = ReplayOptions()

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import DisruptionWrites
 from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.disruption import AbandonDecision, Close, Create, MarkNodeClaim, Remove, Reopen, Step
+from dra_scheduling.disruption import AbandonDecision, Close, Create, MarkNodeClaim, Remove, Reopen, Stay, Step
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.ids import ObjectKey
@@ -102,9 +102,12 @@ class SimulatedNodes:
                 if pod.spec.node_name and api.get(Pod, pod.key):
                     self._played.evictions.evict(pod, DRAIN, is_forced=True)
                     self._played.evictions.end(api.get(Pod, pod.key) or pod)
-            own = [one for one in api.of(ResourceSlice) if one.spec.node_name == node.name]
-            for value in filter(None, (node, *own, api.get(CSINode, ObjectKey("", node.name)))):
-                api.remove(value)
+            api.remove(node)
+            for published in api.of(ResourceSlice):
+                if published.spec.node_name == node.name:
+                    api.remove(published)
+            if (drivers := api.get(CSINode, ObjectKey("", node.name))) is not None:
+                api.remove(drivers)
         api.remove(claim)
 
     def _write(self, steps: Sequence[Step]) -> None:
@@ -120,6 +123,8 @@ class SimulatedNodes:
                     self._delete(claim)
                 case Close(node=node) | Reopen(node=node):
                     self._close(node, is_closed=isinstance(step, Close))
+                case Stay():
+                    pass
         created = frozenset(step.claim.name for step in steps if isinstance(step, Create))
         self._scheduler.observe(DisruptionWrites(created), self._api.time)
 
