@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
 from dra_scheduling.basics.pod_requests import pod_requests
@@ -30,6 +31,8 @@ SPREAD_PART = 4
 """The mean is lowered by a quarter of the mean deviation: what is too little for most pods still serves the frugal."""
 PLENTY = 4
 """Devices of which the empty nodes could serve under a quarter, such as virtual functions, are never stranded."""
+SCATTERED_PART = 16
+"""Unused nodes are spared once over a sixteenth of the free devices is on others. Sooner, that would strand more."""
 
 Expressions = tuple[str, ...]
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -43,21 +46,25 @@ class _Asker(NamedTuple):
 
 
 class _Supply:
-    """What the nodes have when they are empty, by driver or by the name of a device plugin's resource."""
+    """What the nodes have, by driver or by the name of a device plugin's resource."""
 
     def __init__(self, cluster: Cluster) -> None:
         self.pools: list[PoolShares] = []
         self.nodes: defaultdict[str, Counter[tuple[int, int, int]]] = defaultdict(Counter)
-        """How many nodes have so much of the devices, cpu and memory."""
+        """How many nodes have so much of the devices, cpu and memory when they are empty."""
+        self.unused, self.scattered = Counter[str](), Counter[str]()
+        """The whole devices that are free now on nodes where all are, and on the others."""
         for _, state in sorted(cluster.nodes.items()):
-            room, devices = state.allocatable, dict[str, int]()
+            room, sources = state.allocatable, dict[str, list[PoolShares]]()
             if state.offers_devices:
-                devices = {name: room[name] * ONE for name in state.offered if "/" in name}
+                sources = {name: [] for name in state.offered if "/" in name}
             for shares in cluster.waste.shares_on(state):
                 self.pools.append(shares)
-                devices[shares.pool.key.driver] = devices.get(shares.pool.key.driver, 0) + shares.total
-            for source, amount in devices.items():
-                self.nodes[source][amount, room.get(CPU, 0), room.get(MEMORY, 0)] += 1
+                sources.setdefault(shares.pool.key.driver, []).append(shares)
+            for source, pools in sources.items():
+                free, total = cluster.waste.amounts(state, source, pools)
+                self.nodes[source][total, room.get(CPU, 0), room.get(MEMORY, 0)] += 1
+                (self.unused if free == total else self.scattered)[source] += max(free, 0) // ONE
 
     def total(self, source: str) -> int:
         return sum(devices * count for (devices, _, _), count in self.nodes[source].items())
@@ -152,7 +159,12 @@ def _use(
     devices, cpus, memories = zip(*samples, strict=True)
     use = UsualNeed(source=source, cpu=_per_device(cpus, devices), memory=_per_device(memories, devices), sought=sought)
     served = sum((room[0] - use.stranded(*room)) * count for room, count in supply.nodes[source].items())
-    return use if served * PLENTY >= supply.total(source) else UsualNeed(source=source, sought=sought)
+    if served * PLENTY < supply.total(source):
+        return UsualNeed(source=source, sought=sought)
+    if supply.scattered[source] * SCATTERED_PART <= supply.scattered[source] + supply.unused[source]:
+        return use
+    sizes, asked = Counter(size for size in devices if size > ONE), sum(devices)
+    return replace(use, large=tuple((size, ONE * size * count // asked) for size, count in sorted(sizes.items())))
 
 
 def _per_device(amounts: Sequence[int], devices: Sequence[int]) -> int:

@@ -6,6 +6,7 @@ if it differs noticeably. What is counted are objects, never time.
 
 import heapq
 from collections.abc import Mapping
+from typing import TypeVar
 from zlib import crc32
 
 from msgspec.structs import replace
@@ -14,6 +15,7 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import mix_of
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.devices.pool_shares import ONE
 from dra_scheduling.fit.device_waste import PodMix, UsualNeed
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
@@ -25,6 +27,7 @@ SAMPLE = 1024
 NOTICEABLE_PART = 10
 NOTICEABLE_PRESSURE = 250
 NEW_SUPPLY = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES
+K = TypeVar("K")
 
 
 class MixState(Value, frozen=True, kw_only=True):
@@ -101,5 +104,10 @@ def _is_like(one: UsualNeed, other: UsualNeed) -> bool:
     return (
         abs(one.cpu - other.cpu) * NOTICEABLE_PART <= other.cpu
         and abs(one.memory - other.memory) * NOTICEABLE_PART <= other.memory
-        and all(abs(first.get(key, 0) - second.get(key, 0)) <= NOTICEABLE_PRESSURE for key in first | second)
+        and _distance(first, second) <= NOTICEABLE_PRESSURE
+        and _distance(dict(one.large), dict(other.large)) * NOTICEABLE_PART <= ONE
     )
+
+
+def _distance(one: dict[K, int], other: dict[K, int]) -> int:
+    return max((abs(one.get(key, 0) - other.get(key, 0)) for key in one | other), default=0)

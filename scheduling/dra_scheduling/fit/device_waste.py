@@ -1,10 +1,11 @@
 """What a pod on a node would cost the pods that come later, in devices, given the mix of pods that the cluster gets.
 
 Free devices are stranded as far as the node lacks the cpu or memory that pods usually ask for with them. A pod may
-strand more of them, or fewer if it is frugal. Devices that other pods' selectors insist on have a price, too.
+strand more of them, or fewer if it is frugal. Devices that other pods' selectors insist on have a price, too, and
+so has an unused node that large pods need, once such nodes are getting scarce.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen
 from dra_scheduling.allocation.claim_query import ClaimQuery
@@ -41,6 +42,13 @@ class UsualNeed(Value, frozen=True, kw_only=True):
     cpu: int = 0
     memory: int = 0
     sought: tuple[SoughtDevices, ...] = ()
+    large: tuple[tuple[int, int], ...] = ()
+    """Amounts of several devices with their parts of the demand, in thousandths; none while unused nodes abound."""
+
+    def broken(self, devices: int, taken: int) -> int:
+        """Return what is left of an unused node's devices, times the part of the demand that it no longer serves."""
+        left = devices - taken
+        return left * sum([part for size, part in self.large if left < size <= devices]) // ONE
 
     def stranded(self, devices: int, cpu: int, memory: int) -> int:
         """Return how much of the free devices this much cpu and memory cannot serve, in thousandths of a device."""
@@ -108,19 +116,27 @@ class DeviceWaste:
         cpu_left, memory_left = cpu - amounts.get(CPU, 0), memory - amounts.get(MEMORY, 0)
         waste = 0
         for use in self.mix:
-            source = use.source
-            devices = free.get(source, 0) * ONE
-            taken = amounts.get(source, 0) * ONE
-            own = [shares for shares in pools if shares.pool.key.driver == source]
-            for shares in own:
-                devices += shares.free(shares.pool.free_devices(self._ledger))
-            if not use.sought and not use.stranded(devices, cpu_left, memory_left):
+            own = [shares for shares in pools if shares.pool.key.driver == use.source]
+            devices, total = self.amounts(state, use.source, own)
+            is_spared = use.large and devices == total
+            if not use.sought and not is_spared and not use.stranded(devices, cpu_left, memory_left):
                 continue
+            taken = amounts.get(use.source, 0) * ONE
             if query is not None and chosen is not None:
                 of_pools, price = self._taken(own, query, chosen)
                 taken, waste = taken + of_pools, waste + price
+            if is_spared:
+                waste += use.broken(devices, taken)
             waste += use.stranded(devices - taken, cpu_left, memory_left) - use.stranded(devices, cpu, memory)
         return (waste + STEP // 2) // STEP
+
+    def amounts(self, state: NodeState, source: str, pools: Iterable[PoolShares]) -> tuple[int, int]:
+        """Return how much is free and how much there is, of a plugin's resource or of a driver with these pools."""
+        free, total = state.free.get(source, 0) * ONE, state.allocatable.get(source, 0) * ONE
+        for shares in pools:
+            free += shares.free(shares.pool.free_devices(self._ledger))
+            total += shares.total
+        return free, total
 
     def _taken(self, pools: Sequence[PoolShares], query: ClaimQuery, chosen: Chosen) -> tuple[int, int]:
         """Return how much the requests take of these pools, and its price. Each counts in the first that serves it."""
