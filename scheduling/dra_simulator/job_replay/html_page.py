@@ -21,7 +21,7 @@ STYLE = """
 body { font: 15px/1.5 system-ui, sans-serif; color: #1c1c1c; background: #fff; max-width: 62rem; margin: 2rem auto;
   padding: 0 1rem; overflow-wrap: anywhere }
 h1 { font-size: 1.6rem; margin-bottom: 0 }
-h2 { font-size: 1.15rem; margin: 2rem 0 0 }
+h2 { font-size: 1.15rem; margin: 2rem 0 0; color: #1c1c1c }
 p { white-space: pre-wrap; margin: .4rem 0 }
 .note, figcaption { color: #555 }
 .table { overflow-x: auto; margin: 1.2rem 0 }
@@ -80,7 +80,7 @@ def _page(table: JobTable, runs: Sequence[tuple[str, ReplayResult]], blocks: Seq
     yield from (f'<p class="note">{_text(note)}</p>' for note in table.notes)
     yield from map(_block, filter(None, blocks))
     for plot in plots_of(runs):
-        yield f"<figure>\n<h2>{plot.title}</h2>\n{plot.svg}<figcaption>{plot.caption}</figcaption>\n</figure>"
+        yield f"<figure>\n<figcaption><h2>{plot.title}</h2>{plot.caption}</figcaption>\n{plot.svg}</figure>"
     yield "</body>\n</html>\n"
 
 

@@ -13,10 +13,11 @@ from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.lines import Line2D
 from matplotlib.patches import Patch
-from matplotlib.ticker import MaxNLocator, NullLocator, PercentFormatter
+from matplotlib.ticker import MaxNLocator, NullLocator
 
 from dra_simulator.escaping import escaped
 from dra_simulator.job_replay.replay_result import ReplayResult, WaitTimes
+from dra_simulator.output import counted
 
 LabelledResults = Sequence[tuple[str, ReplayResult]]
 MINUTE, HOUR, DAY = 60, 3_600, 86_400
@@ -25,7 +26,7 @@ MOST_BARS = 16
 LONGEST_LABEL = 48
 COLOURS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000000")
 """Okabe and Ito's, which people with colour blindness can tell apart."""
-STRANDED, GREY = "#f0c808", "#555555"
+ALLOCATED, STRANDED, GREY = "#9db8cc", "#b2182b", "#555555"
 STYLE = {
     "svg.fonttype": "none",
     "text.parse_math": False,
@@ -40,7 +41,11 @@ STYLE = {
     "grid.color": "#e6e6e6",
     "legend.frameon": False,
 }
-WAIT_TICKS = {MINUTE: "1 min", 10 * MINUTE: "10 min", HOUR: "1 h", 4 * HOUR: "4 h", DAY: "1 day", 7 * DAY: "1 week"}
+WAIT_TICKS = {
+    **{count * MINUTE: f"{count} min" for count in (1, 5, 15)},
+    **{count * HOUR: f"{count} h" for count in (1, 3, 8, 24)},
+    **{count * DAY: f"{count} days" for count in (3, 7, 30)},
+}
 _NOT_FOR_HTML = re.compile(r'(?<=<g) id="[^"]*"')
 
 
@@ -72,8 +77,12 @@ def _figures(runs: LabelledResults) -> Iterator[tuple[str, str, Figure]]:
     yield "GPUs in use", stranded, _use(runs)
     if any(one.waits.longest for one in results):
         yield "GPUs that jobs wait for", "The sum over all waiting jobs.", _over_time(runs, "waiting", "GPUs")
-        yield "How long jobs wait", "The part of the jobs that waited longer than each time.", _wait_curves(runs)
-        marks = "A job's wait includes the time after each eviction."
+        yield (
+            "How long jobs wait",
+            "The part of the finished jobs that waited longer than each time.",
+            _wait_curves(runs),
+        )
+        marks = "Of the jobs that finished. A wait includes the time after each eviction."
         yield "Waits by the GPUs of a job", marks, _wait_bars(runs, [one.waits_by_size for one in results])
         by_queue = [one.waits_by_queue for one in results]
         if (queues := len({name for one in by_queue for name in one})) > 1:
@@ -89,21 +98,22 @@ def _figures(runs: LabelledResults) -> Iterator[tuple[str, str, Figure]]:
 def _use(runs: LabelledResults) -> Figure:
     figure = Figure(figsize=(WIDTH, 1 + 2 * len(runs)), layout="constrained")
     panels = figure.subplots(len(runs), sharex=True, sharey=True, squeeze=False)[:, 0]
-    for number, (axes, (label, result)) in enumerate(zip(panels, runs, strict=True)):
-        times, points = _edges(runs, result), result.timeline
-        allocated = [one.allocated for one in points]
-        if points:
-            with_stranded = [one.allocated + one.stranded for one in points]
-            axes.stairs(with_stranded, times, baseline=allocated, fill=True, color=STRANDED, linewidth=0)
-            axes.stairs(allocated, times, fill=True, color=_colour(number), alpha=0.75, linewidth=0)
-            axes.stairs([one.present for one in points], times, baseline=None, color="black", linewidth=1)
+    for axes, (label, result) in zip(panels, runs, strict=True):
+        times, allocated = _series(runs, result, "allocated")
+        above = list(map(sum, zip(allocated, _series(runs, result, "stranded")[1], strict=True)))
+        axes.fill_between(times, allocated, above, step="post", color=STRANDED, linewidth=0)
+        axes.fill_between(times, allocated, step="post", color=ALLOCATED, linewidth=0)
+        axes.step(*_series(runs, result, "present"), where="post", color="black", linewidth=1)
+        last = max((one.submit for one in result.jobs), default=0)
+        axes.axvline(last / _time_unit(runs).seconds, color=GREY, linestyle="--", linewidth=1)
         axes.set(title=label if len(runs) > 1 else "", ylabel="GPUs")
     _time_axis(panels[-1], runs)
     panels[-1].set_ylim(0, 1.05 * max(1, *(result.gpus.most_gpus for _, result in runs)))
     keys = {
-        "allocated": Patch(color=_colour(0) if len(runs) == 1 else GREY, alpha=0.75),
+        "allocated": Patch(color=ALLOCATED),
         "stranded": Patch(color=STRANDED),
         "in the cluster": Line2D([], [], color="black", linewidth=1),
+        "last arrival": Line2D([], [], color=GREY, linestyle="--", linewidth=1),
     }
     _legend(figure, (), keys)
     return figure
@@ -112,8 +122,7 @@ def _use(runs: LabelledResults) -> Figure:
 def _over_time(runs: LabelledResults, field: str, unit: str) -> Figure:
     figure, axes = _panel(2.8)
     for number, (_, result) in enumerate(runs):
-        if values := [getattr(one, field) for one in result.timeline]:
-            axes.stairs(values, _edges(runs, result), baseline=None, color=_colour(number), linewidth=1.3)
+        axes.step(*_series(runs, result, field), where="post", color=_colour(number), linewidth=1.3)
     axes.set(ylabel=unit, ylim=(0, max(axes.get_ylim()[1], 1)))
     _time_axis(axes, runs)
     _legend(figure, runs, {})
@@ -132,7 +141,7 @@ def _wait_curves(runs: LabelledResults) -> Figure:
     axes.set(xscale="log", xlim=(least, most), ylim=(0, max(axes.get_ylim()[1], 0.01)), xlabel="wait", ylabel="jobs")
     axes.set_xticks(list(ticks), list(ticks.values()))
     axes.xaxis.set_minor_locator(NullLocator())
-    axes.yaxis.set_major_formatter(PercentFormatter(1))
+    axes.yaxis.set_major_formatter(lambda part, _: f"{100 * part:g} %")
     _legend(figure, runs, {})
     return figure
 
@@ -147,12 +156,16 @@ def _wait_bars(runs: LabelledResults, waits: Sequence[Mapping[str, WaitTimes]]) 
     for number, of_run in enumerate(waits):
         found = [of_run.get(name, WaitTimes()) for name in names]
         places = [row + (number - (len(runs) - 1) / 2) * height for row in range(len(names))]
-        for field, alpha in (("longest", 0.25), ("p99", 0.6)):
-            lengths = [getattr(one, field) / unit.seconds for one in found]
-            axes.barh(places, lengths, height * 0.9, color=_colour(number), alpha=alpha)
+        p99, most = ([getattr(one, field) / unit.seconds for one in found] for field in ("p99", "longest"))
+        bars = axes.barh(places, most, height * 0.9, color=_colour(number), alpha=0.25)
+        axes.barh(places, p99, height * 0.9, color=_colour(number), alpha=0.6)
+        values = [f"{one.longest / unit.seconds:.1f}" if one.jobs else "none finished" for one in found]
+        axes.bar_label(bars, values, padding=5, fontsize=9, color=GREY)
         axes.plot([one.p50 / unit.seconds for one in found], places, "o", color="black", markersize=4, clip_on=False)
     counts = (max(one.get(name, WaitTimes()).jobs for one in waits) for name in names)
-    axes.set_yticks(range(len(names)), [f"{_label(name)} (n={n:,})" for name, n in zip(names, counts, strict=True)])
+    axes.set_yticks(
+        range(len(names)), [f"{_label(name)} ({counted(n, 'job')})" for name, n in zip(names, counts, strict=True)]
+    )
     axes.set(xlabel=unit.name, xlim=(0, None), ylim=(len(names) - 0.5, -0.5))
     axes.grid(axis="y", visible=False)
     colour = _colour(0) if len(runs) == 1 else GREY
@@ -206,9 +219,11 @@ def _legend(figure: Figure, runs: LabelledResults, keys: Mapping[str, Artist]) -
         figure.set_figheight(figure.get_figheight() + 0.25)
 
 
-def _edges(runs: LabelledResults, result: ReplayResult) -> list[float]:
-    unit = _time_unit(runs)
-    return [seconds / unit.seconds for seconds in (*(one.time for one in result.timeline), result.seconds)]
+def _series(runs: LabelledResults, result: ReplayResult, field: str) -> tuple[list[float], list[float]]:
+    """Return the times and values of a field of the timeline; the last value holds until the end."""
+    unit, values = _time_unit(runs), [getattr(one, field) for one in result.timeline]
+    times = [seconds / unit.seconds for seconds in (*(one.time for one in result.timeline), result.seconds)]
+    return times, values + (values[-1:] or [0.0])
 
 
 def _time_unit(runs: LabelledResults) -> _Unit:

@@ -3,11 +3,11 @@
 import re
 import unicodedata
 from collections.abc import Mapping
-from enum import Enum
+from enum import StrEnum
 from typing import NamedTuple
 
 
-class JobField(Enum):
+class JobField(StrEnum):
     """What a column holds. The value is its usual name."""
 
     NAME = "name"

@@ -24,7 +24,7 @@ _YEAR_LAST = re.compile(
 _DAY, _NAME, _YEAR = "(?P<day>[0-9]{1,2})(?:st|nd|rd|th)?", "(?P<month>[a-z]{3,9})", "(?P<year>[0-9]{4}|[0-9]{2})"
 _NAMED = [re.compile("[-/., ]+".join(parts)) for parts in ((_DAY, _NAME, _YEAR), (_NAME, _DAY, _YEAR))]
 _COMPACT = re.compile(r"[0-9]{8}T[0-9]{4}")
-_WHAT = "a time such as 2026-03-14 08:00:00"
+_WHAT = "a time such as 2026-03-14 08:00:00 or 2026-03-14T08:00+01:00"
 _CENTURY, _LAST_MONTH, _NOON = 2_000, 12, 12
 
 

@@ -1,6 +1,5 @@
 """Numbers as spreadsheets write them: with a decimal point or comma, and with marks between thousands."""
 
-import math
 import re
 from collections.abc import Iterable, Mapping
 
@@ -15,6 +14,7 @@ _FORMS = {
 }
 DECIMALS = {"point": ".", "comma": ","}
 _QUOTED = 40
+_MOST_DIGITS = 20
 
 
 class CellError(ValueError):
@@ -44,8 +44,8 @@ class NumberReader:
         readings = _readings(text)
         if self._given and self._given not in readings:
             raise expected(f'a number with "{self._given}" before its decimals', text)
-        if not readings or not all(map(math.isfinite, readings.values())):
-            raise expected("a number", text)
+        if not readings or max(map(abs, readings.values())) >= 10**_MOST_DIGITS:
+            raise expected(f"a number of at most {_MOST_DIGITS} digits" if readings else "a number", text)
         if len(values := set(readings.values())) == 1:
             return values.pop()
         marks = {self._given} if self._given else self._marks() or {self._usual}.intersection(text)
@@ -56,7 +56,7 @@ class NumberReader:
 
     def amount(self, text: str, units: Mapping[str, float], unit: float, what: str) -> float:
         """Return a number times the unit behind it, else times `unit`. Raises `CellError`, also if that is 0."""
-        if text.isascii() and text.isdigit() and unit:
+        if text.isascii() and text.isdigit() and unit and len(text) <= _MOST_DIGITS:
             return float(text) * unit
         found = _WITH_UNIT.fullmatch(text.lower())
         factor = 0 if found is None else units.get(found[2], 0) if found[2] else unit

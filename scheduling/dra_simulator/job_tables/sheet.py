@@ -20,7 +20,7 @@ _NEEDED = {
     "the size (gpus, or AllocTRES)": ({JobField.GPUS}, {JobField.GPUS_EACH, JobField.NODES}, {JobField.TRES}),
 }
 _LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
-_DECORATION = re.compile(r"```\w*|~~~|[-:=]{3,}")
+_DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
 _TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
 
@@ -165,11 +165,7 @@ def _records(lines: Sequence[str], first: int, separator: str, *, is_plain: bool
     line = first + 1
     try:
         for record in reader:
-            # A quote that is never closed takes the rows below it into its cell.
-            if (
-                first + reader.line_num > line
-                and sum(one.count('"') for one in lines[line - 1 : first + reader.line_num]) % 2
-            ):
+            if first + reader.line_num > line and any(_has_rows(cell, separator) for cell in record):
                 raise BrokenTextError(f"line {line}", "expected the quote that ends a cell")
             cells = [cell.strip() for cell in record]
             filled = list(filter(None, cells))
@@ -180,8 +176,17 @@ def _records(lines: Sequence[str], first: int, separator: str, *, is_plain: bool
         raise BrokenTextError(f"line {line}", "expected the quote that ends a cell") from error
 
 
+def _has_rows(cell: str, separator: str) -> bool:
+    """Whether a stray quote seems to have taken the rows below it into its cell. A row has three cells at least."""
+    later = cell.splitlines()[1:]
+    return any(line.count(separator) > 1 and sum(map(str.isdigit, line)) > 2 for line in later)  # noqa: PLR2004  three numbers
+
+
 def _is_units(titles: Sequence[str], cells: Sequence[str]) -> bool:
-    """Whether a row has a unit below one name at least, and no digit."""
-    pairs = zip(titles, cells, strict=False)
-    has_unit = any(letters_of(cell) and meaning_of(title) and meaning_of(title + cell) for title, cell in pairs)
-    return has_unit and not any(map(str.isdigit, "".join(cells)))
+    """Whether a row has no digit, and a unit below one name at least that does not contradict it."""
+    named = [
+        (meaning, letters_of(cell)) for meaning, cell in zip(map(meaning_of, titles), cells, strict=False) if meaning
+    ]
+    pairs = [(meaning, meaning_of(meaning.field + unit)) for meaning, unit in named if unit]
+    agreed = [own.unit in {0, below.unit} for own, below in pairs if below]
+    return bool(agreed) and all(agreed) and not any(map(str.isdigit, "".join(cells)))

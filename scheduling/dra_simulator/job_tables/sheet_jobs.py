@@ -23,6 +23,8 @@ _AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobF
 _NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
 _NO_LIMIT = _NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
 _STEP_NAMES = frozenset({"batch", "extern"})
+_FLAG = ": pass --"
+"""In the message about a cell that is ambiguous."""
 _LONGEST_CELL = 100
 _LEAST_BYTES = 10**8
 """A smaller amount of memory without a unit is more likely in MiB or GiB."""
@@ -50,7 +52,7 @@ def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str) -> Job
         except _RowError as error:
             column = str(sheet.columns[error.field]) if error.field in sheet.columns else ""
             # One flag settles all rows that are ambiguous in the same way.
-            flag = str(error).partition(": pass --")[2]
+            flag = str(error).partition(_FLAG)[2]
             problems.setdefault(flag or row.line, InputProblem(file, f"line {row.line}", column, str(error)))
             if len(problems) == MOST_PROBLEMS:
                 problems[None] = InputProblem(file, "", "", f"the rows below line {row.line} were not checked")
@@ -89,7 +91,7 @@ class _RowReader:
             return None
         submit, amounts = self._read(JobField.SUBMIT, self._moment), self._amounts()
         job = JobRow(
-            name=cells.get(JobField.NAME) or cells.get(JobField.ID) or f"line-{row.line}",
+            name=self._text(JobField.NAME) or self._text(JobField.ID) or f"line-{row.line}",
             submit=submit,
             duration=self._duration(),
             gpus=amounts.gpus,
@@ -204,7 +206,7 @@ class _RowReader:
         value = self._numbers.amount(text, MEMORY_UNITS, unit or 1, what)
         if not unit and not text[-1].isalpha() and 0 < value < _LEAST_BYTES:
             raise expected(what, text)
-        return round(min(value, 2.0**64))
+        return round(value)
 
     def _span(self, field: JobField, text: str) -> float:
         unit = self._sheet.columns[field].unit
@@ -227,9 +229,9 @@ class _RowReader:
         try:
             seconds = self._span(field, text)
         except CellError as error:
-            if str(error).startswith("expected a duration"):
-                raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
-            raise
+            if _FLAG in str(error):
+                raise
+            raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
         if field in self._as_seconds and self._first_moment is None:
             name = field.value
             if int(seconds) in _SERIAL_DAYS and self._are_serial_days(field):
