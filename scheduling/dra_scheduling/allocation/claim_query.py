@@ -45,6 +45,8 @@ class ClaimQuery:
         "attributes",
         "claim_interest",
         "claims",
+        "is_plain",
+        "lone",
         "on_nodes",
         "rules",
         "wishes",
@@ -60,6 +62,12 @@ class ClaimQuery:
         self.claim_interest = claim_interest(
             self.wishes, self.attributes, wants_taken=any(ask.alternative.is_admin for ask in everyone)
         )
+        self.is_plain = (
+            len(everyone) == len(self.asks) and not self.rules and all(a.alternative.wanted for a in everyone)
+        )
+        """Whether each request is for a number of devices, without alternatives and constraints."""
+        self.lone = self.wishes[0] if self.is_plain and len(everyone) == 1 else None
+        """The wish of the only request of a plain query. It takes one share of a device at most."""
         self.on_nodes = NodeAnswers()
         self._frames: dict[tuple[int, ...], RequestFrame] = {}
         self._answers: dict[Hashable, Answer] = {}

@@ -26,6 +26,8 @@ from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.device_waste import DeviceWaste
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.node_kinds import NodeKinds
 from dra_scheduling.fit.pod_class import PodClassCache
 from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView
@@ -159,6 +161,7 @@ class Cluster:
         view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
         self._rulebook = Rulebook(rules, view._replace(waste=self.waste, reservations=self.reservations), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
+        self.node_kinds = self._new_node_kinds()
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self.refused_evictions = RefusedEvictions()
@@ -274,6 +277,7 @@ class Cluster:
     def forget_answers(self) -> None:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""
         self.pod_classes = PodClassCache(self.features, rulebook=self._rulebook)
+        self.node_kinds = self._new_node_kinds()
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name."""
@@ -379,6 +383,10 @@ class Cluster:
     def _queues_set(self, change: ClusterEvent) -> ClusterEvent:
         self.jobs.set_queues(self.queues.objects)
         return change
+
+    def _new_node_kinds(self) -> NodeKinds:
+        devices = ClaimDevices(self.pools, self.ledger, self.classes)
+        return NodeKinds(self.nodes, devices, self.changes, self.holds, self.waste)
 
     def _apply_pod(self, pod: Pod) -> ClusterEvent:
         return self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)

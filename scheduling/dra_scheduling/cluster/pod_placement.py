@@ -1,6 +1,6 @@
 """Finds the best node for one pod, with its devices and volumes, or the reasons why there is none."""
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 
 import msgspec
 
@@ -15,8 +15,10 @@ from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
 from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
+from dra_scheduling.fit.kind_ranking import judge_by_kinds
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.ranking import Summary
 from dra_scheduling.model.bindrequests import (
     ExtendedResourceClaimAllocation,
     GroupClaims,
@@ -85,13 +87,36 @@ def _place(
     hints: NodeHints,
 ) -> tuple[Outcome, int]:
     devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+    # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
+    own = ((hints.only,) if hints.only else hints.nominated) or nodes_meant_for(cluster, pod)
+    judged = None
+    if not own and not hints.failed and hints.within is None and cluster.pod_classes.is_mixed(len(cluster.nodes)):
+        judged = judge_by_kinds(cluster.node_kinds, pod_class, budget)
+    best, steps = judged or _judge(cluster, pod_class, devices, budget, (own, hints))
+    if isinstance(best, Summary):
+        if best.is_unknown:
+            return _undecided(pod, best, _wake_of_claims(resolved), steps, is_late=budget.is_late()), steps
+        return _nowhere(cluster, pod, pod_class, best, _wake_of_claims(resolved)), steps
+    placement = find_placement(pod_class, cluster.nodes[best], devices)
+    if not isinstance(placement, NodePlacement):
+        msg = f"node {best} was found to fit {pod.key} and then refused it"
+        raise TypeError(msg)
+    return assignment_of(cluster, pod, best, resolved, placement), steps
+
+
+def _judge(
+    cluster: Cluster,
+    pod_class: PodClass,
+    devices: ClaimDevices,
+    budget: SearchBudget,
+    wishes: tuple[Sequence[str], NodeHints],
+) -> tuple[str | Summary, int]:
+    """Return the first of the pod's own nodes that takes it, else the best one, else why none does; and the steps."""
+    own, hints = wishes
     evaluator, ranking = Evaluator(pod_class, cluster.nodes, devices, budget, cluster.changes), pod_class.ranking
     ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
     # What was found in time is not to be lost for the time that it takes to make sure of it.
     evaluator.take_time()
-    # Nodes that were made together are filled as planned: a pod on another one's room would need a node more.
-    first = (hints.only,) if hints.only else hints.nominated
-    own = first or nodes_meant_for(cluster, pod)
     best = (
         next((node for node in own if ranking.takes(node, cluster.changes, evaluator.evaluate)), None) if own else None
     )
@@ -101,16 +126,7 @@ def _place(
     if hints.within is not None and best is not None and best not in hints.within:
         inside = pod_class.ranking_within(cluster.topology.nodes.known(hints.within))
         best = inside.best(cluster.changes, evaluator.evaluate)
-    if best is None:
-        is_late = budget.is_late()
-        return _nowhere(
-            cluster, pod, pod_class, _wake_of_claims(resolved), evaluator.steps, is_late=is_late
-        ), evaluator.steps
-    placement = find_placement(pod_class, cluster.nodes[best], devices)
-    if not isinstance(placement, NodePlacement):
-        msg = f"node {best} was found to fit {pod.key} and then refused it"
-        raise TypeError(msg)
-    return assignment_of(cluster, pod, best, resolved, placement), evaluator.steps
+    return ranking.summary() if best is None else best, evaluator.steps
 
 
 def assignment_of(
@@ -201,16 +217,15 @@ def _wake_of_claims(resolved: ResolvedClaims) -> ClusterEvent:
     return ClusterEvent.CLAIMS if resolved.claims else ClusterEvent.NOTHING
 
 
-def _nowhere(
-    cluster: Cluster, pod: Pod, pod_class: PodClass, more: ClusterEvent, steps: int, *, is_late: bool
-) -> Outcome:
-    summary = pod_class.ranking.summary()
+def _undecided(pod: Pod, summary: Summary, more: ClusterEvent, steps: int, *, is_late: bool) -> OutOfBudget:
+    # No number that depends on the machine: the pod's condition would be written anew after every attempt.
+    ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
+    message = f"{ended}: {one_line(summary.folded, summary.nodes)}"
+    return OutOfBudget(pod=pod, message=message, reasons=summary.folded, wake=summary.wake | more, steps=steps)
+
+
+def _nowhere(cluster: Cluster, pod: Pod, pod_class: PodClass, summary: Summary, more: ClusterEvent) -> Outcome:
     wake = summary.wake | more
-    if summary.is_unknown:
-        # No number that depends on the machine: the pod's condition would be written anew after every attempt.
-        ended = "the search ran out of time" if is_late else f"the search ended after {steps} steps"
-        message = f"{ended}: {one_line(summary.folded, summary.nodes)}"
-        return OutOfBudget(pod=pod, message=message, reasons=summary.folded, wake=wake, steps=steps)
     # If even the largest special claim is within the limit, there is no need to go through the nodes.
     if pod_class.extended and isinstance(pod_class.needs.on(frozenset(), cluster.classes), Refusal):
         offers = {state.offered for state in cluster.nodes.values()} | cluster.inventory.offers

@@ -41,9 +41,14 @@ def satisfies(device: Device, driver: str, asked: Amounts) -> bool:
 
 def room(device: Device, driver: str, consumed: Mapping[str, int]) -> dict[str, int]:
     """Return what is left of each capacity, by full name; it may be negative."""
-    names = {full_name(name, driver): capacity.value.nano for name, capacity in device.capacity.items()}
+    whole = {full_name(name, driver): capacity.value.nano for name, capacity in device.capacity.items()}
+    return room_left(whole, driver, consumed)
+
+
+def room_left(whole: Mapping[str, int], driver: str, consumed: Mapping[str, int]) -> dict[str, int]:
+    """Return what `room` returns for a device with these capacities, by full name."""
     used = {full_name(name, driver): amount for name, amount in consumed.items()}
-    return {name: total - used.get(name, 0) for name, total in names.items()}
+    return {name: total - used.get(name, 0) for name, total in whole.items()}
 
 
 def _amount(capacity: DeviceCapacity, asked: int | None) -> int | None:

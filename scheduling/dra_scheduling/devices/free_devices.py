@@ -5,6 +5,7 @@ from collections.abc import Mapping
 import msgspec
 
 from dra_scheduling.devices.compatibility_groups import Company
+from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.devices.ledger import Charge, CounterKey
 from dra_scheduling.devices.partitionable_devices import CounterState
 
@@ -70,3 +71,15 @@ class FreeDevices(msgspec.Struct, frozen=True, kw_only=True):
     allies: tuple[tuple[int, ...], ...] = ()
     apart: int = 0
     exhausted: int = 0
+
+    def with_room_for(self, portions: Mapping[int, Amounts]) -> int:
+        """Return those of the shareable devices that have room for their portion, given by bit number."""
+        mask, rooms = 0, self.rooms
+        for number, amounts in portions.items():
+            left = rooms[number]
+            for name, amount in amounts:
+                if amount > left[name]:
+                    break
+            else:
+                mask |= 1 << number
+        return mask

@@ -13,7 +13,8 @@ from dra_scheduling.basics.features import LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
-from dra_scheduling.devices.consumable_capacity import Amounts, portion, room, satisfies
+from dra_scheduling.devices.consumable_capacity import Amounts, room_left
+from dra_scheduling.devices.device_sizes import Sizes, portions_of, sizes_of, too_small, whole_rooms
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
 from dra_scheduling.devices.indexed_slice import (
     MAX_KEPT_ANSWERS,
@@ -88,8 +89,8 @@ class PoolOnNode(OldNodePool):
         "_groups",
         "_likenesses",
         "_offsets",
-        "_portions",
         "_selected",
+        "_sizes",
         "_stamp",
         "_verdicts",
         "everything",
@@ -120,13 +121,21 @@ class PoolOnNode(OldNodePool):
         self._features = features
         self._verdicts: dict[DeviceCriteria, SelectorMasks] = {}
         self._selected: dict[Selection, tuple[int, int]] = {}
-        self._portions: dict[DeviceCriteria, dict[int, Amounts]] = {}
+        self._sizes: Sizes | None = None
         self._groups: dict[AttributeSource, dict[AttributeKey, int]] = {}
         self._contents: dict[InterestedClaims, tuple[FreeDevices, PoolContent]] = {}
         self._likenesses: dict[InterestedClaims, tuple[FreeDevices, PoolSignature]] = {}
         self._offsets = [slice_view.offset for slice_view in slice_views]
         self._stamp: tuple[object, object] | None = None
         self._free_devices = FreeDevices(free=0)
+
+    @property
+    def sizes(self) -> Sizes:
+        """The devices by their capacities."""
+        if self._sizes is None:
+            devices = [device for slice_view in self.slice_views for device in slice_view.indexed_slice.devices]
+            self._sizes = sizes_of(self.key.driver, devices)
+        return self._sizes
 
     def knows(self, wish: DeviceCriteria) -> bool:
         """Whether it is known what the wish means of the devices."""
@@ -158,7 +167,7 @@ class PoolOnNode(OldNodePool):
             dedicated, shared = self._held(taken)
             free &= ~dedicated & ~(shared & ~self.shareable)
             charged = shared & self.shareable
-        rooms = {number: self._room(number, taken) for number in members(self.shareable)} if self.shareable else {}
+        rooms = self._rooms(taken, charged) if self.shareable else {}
         profile = self.profile
         if not profile.consumers | profile.sharers:
             return FreeDevices(free=free, rooms=rooms, charged=charged)
@@ -182,14 +191,7 @@ class PoolOnNode(OldNodePool):
 
     def roomy_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the shareable devices that have room for what the wish takes of them."""
-        if not self.shareable:
-            return 0
-        mask = 0
-        for number, amounts in self.portions(wish).items():
-            left = free_devices.rooms[number]
-            if all(amount <= left[name] for name, amount in amounts):
-                mask |= 1 << number
-        return mask
+        return free_devices.with_room_for(self.portions(wish)) if self.shareable else 0
 
     def available_for(self, wish: DeviceCriteria, free_devices: FreeDevices) -> int:
         """Return the devices that the wish could be given now."""
@@ -200,15 +202,8 @@ class PoolOnNode(OldNodePool):
 
     def portions(self, wish: DeviceCriteria) -> dict[int, Amounts]:
         """Return what the wish takes of each matching shareable device, by bit number."""
-        found = self._portions.get(wish)
-        if found is None:
-            _bound(self._portions)
-            found = self._portions[wish] = {}
-            for number in members(self.verdict(wish).matching & self.shareable):
-                amounts = portion(self.device(number), self.key.driver, wish.capacity)
-                if amounts is not None:
-                    found[number] = amounts
-        return found
+        among = self.shareable and self.verdict(wish).matching & self.shareable
+        return portions_of(self.sizes, wish.capacity, among) if among else {}
 
     def cached_signature(self, asking: InterestedClaims, ledger: Ledger) -> PoolSignature | None:
         """Return the signature if it was asked for before and nothing was taken or freed since."""
@@ -337,16 +332,8 @@ class PoolOnNode(OldNodePool):
 
     def _lacking(self, wish: DeviceCriteria, selected: int) -> int:
         """Return the selected devices that can never give the capacity that is asked for."""
-        mask, driver = 0, self.key.driver
-        for number in members(selected if wish.capacity else selected & self.shareable):
-            device = self.device(number)
-            if device.allow_multiple_allocations:
-                fits = portion(device, driver, wish.capacity) is not None
-            else:
-                fits = satisfies(device, driver, wish.capacity)
-            if not fits:
-                mask |= 1 << number
-        return mask
+        asked = selected if wish.capacity else selected & self.shareable
+        return asked and asked & too_small(self.sizes, wish.capacity)
 
     def _held(self, taken: TakenDevices) -> tuple[int, int]:
         """Return the devices that somebody has for himself, and those that are shared."""
@@ -361,9 +348,13 @@ class PoolOnNode(OldNodePool):
                 bit <<= 1
         return dedicated, shared
 
-    def _room(self, number: int, taken: TakenDevices | None) -> dict[str, int]:
-        device = self.device(number)
-        return room(device, self.key.driver, taken.consumed(device.name) if taken is not None else {})
+    def _rooms(self, taken: TakenDevices | None, charged: int) -> dict[int, dict[str, int]]:
+        """Return what is left of the shareable devices, of which the `charged` ones have shares."""
+        rooms = dict(whole_rooms(self.sizes, self.shareable))
+        if taken is not None:
+            for number in members(charged):
+                rooms[number] = room_left(rooms[number], self.key.driver, taken.consumed(self.device(number).name))
+        return rooms
 
 
 def _spendings(slice_views: Sequence[SliceOnNode]) -> tuple[Spending, ...]:

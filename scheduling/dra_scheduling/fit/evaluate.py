@@ -15,6 +15,7 @@ from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.ranking import Fit, Refused, Unknown, Verdict
 from dra_scheduling.fit.rule import Check
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
+from dra_scheduling.fit.score_profiles import Score
 from dra_scheduling.fit.score_terms import FeasibleNode, has_devices
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.node_state import NodeSignature, NodeState
@@ -106,6 +107,11 @@ class Evaluator:
             if len(self._verdicts) < KEPT_SIGNATURES:
                 self._verdicts[kind] = verdict
         return verdict
+
+    def score(self, state: NodeState, need: ExtendedNeed, chosen: Chosen | None) -> Score:
+        """Return the score of a node that is known to take the pod with these devices, which take nothing of it."""
+        waste = 0 if self._waste is None else self._waste.of(state, need.node, need.query, chosen)
+        return self._scored(state, need.node, chosen, waste).score
 
     def _filter(self, checks: tuple[Check, ...], state: NodeState) -> Refused | None:
         """Return the first refusal in kube-scheduler's order, if any of these checks refuses the node."""

@@ -43,6 +43,8 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.domain_ranking import DomainRanking
+from dra_scheduling.fit.kind_findings import KindScores
+from dra_scheduling.fit.kind_rules import labels_read
 from dra_scheduling.fit.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Ranking
@@ -59,6 +61,9 @@ KEPT_VERDICTS = 1_000_000
 """Verdicts of nodes that all classes may hold together, some 200 bytes each; a class itself counts as several."""
 OWN_WEIGHT = 20
 KEPT_VARIANTS = 4_096
+FEW_CLASSES = 8
+FEW_NODES = 64
+"""Up to so many classes, or nodes, asking every changed node costs less than sorting the nodes into kinds."""
 
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -69,6 +74,7 @@ class PodClass:
 
     __slots__ = (
         "_rulebook",
+        "by_kinds",
         "checks",
         "claims",
         "device_fits",
@@ -127,6 +133,9 @@ class PodClass:
         ranking = Ranking(self.profile.order(), self.only_nodes)
         self.ranking: Ranking | DomainRanking = ranking
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
+        labels = labels_read(pod, rulebook, (*(check.rule for check in (*self.checks, *self.resource_checks)), *scores))
+        self.by_kinds = None if labels is None else KindScores(labels)
+        """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.local: PodClass | None = None
         """The class without the rules across nodes; None if that is this one."""
@@ -140,7 +149,7 @@ class PodClass:
     def weight(self) -> int:
         """The memory that the class holds, counted in verdicts."""
         if self.local is None:
-            return OWN_WEIGHT + len(self.ranking) + len(self.ordered)
+            return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_kinds or ())
         return OWN_WEIGHT + sum(len(check.domains) for check in self.checks)
 
     def with_domain_rules(self, pod: Pod) -> "PodClass":
@@ -208,6 +217,10 @@ class PodClassCache:
         self._pod_classes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
         self._queries = Queries()
         self._revision = -1
+
+    def is_mixed(self, nodes: int) -> bool:
+        """Whether so many classes take turns on so many nodes that they are better ranked by kinds of nodes."""
+        return len(self._pod_classes) > FEW_CLASSES and nodes > FEW_NODES
 
     def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
         """Return the class of the pod, or why its claims cannot be parsed."""

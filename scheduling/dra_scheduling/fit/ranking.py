@@ -192,9 +192,8 @@ class Ranking:
             skipped = self._node_count - len(self)
             others = [(self._only.refusal, skipped)] if self._only is not None and skipped else []
             wake = ClusterEvent.NODE
-            # Nodes that look the same share their refusal.
-            for refusal in (*{id(each): each for each in refusals}.values(), *(each for each, _ in others)):
-                wake |= refusal.wake
+            for each in {refusal.wake for refusal in (*refusals, *(one for one, _ in others))}:
+                wake |= each
             is_unknown = Unknown in set(map(type, said))
             self._summary = Summary(
                 fold(refusals, others), len(refusals) + (skipped if others else 0), wake, is_unknown

@@ -1,0 +1,49 @@
+"""The rules that give the same verdict on all nodes of one kind (`fit/node_kinds`). A new rule is not among them."""
+
+from collections.abc import Iterable
+from typing import Any
+
+from dra_scheduling.basics.requirements import HOSTNAME_LABEL
+from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
+from dra_scheduling.fit.dynamic_resources import DynamicResources
+from dra_scheduling.fit.extended_resources import ExtendedResources
+from dra_scheduling.fit.held_for_gang import HeldForGang
+from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
+from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
+from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
+from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedulable
+from dra_scheduling.fit.reservation import Reservation
+from dra_scheduling.fit.rule import Rule
+from dra_scheduling.fit.rules import RULES, Rulebook
+from dra_scheduling.fit.taint_toleration import TaintToleration
+from dra_scheduling.model.pods import Pod
+
+BY_KIND = frozenset(
+    {
+        NodeInitialized,
+        NodeUnschedulable,
+        TaintToleration,
+        NodeSelectorRule,
+        NodeAffinityRule,
+        ExtendedResources,
+        NodeResourcesFit,
+        DynamicResources,
+        # These refuse only nodes that are a kind of their own.
+        HeldForGang,
+        Reservation,
+        DevicePluginMigration,
+        NodeAllocatableResources,
+    }
+)
+
+
+def labels_read(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> frozenset[str] | None:
+    """Return the labels of nodes that the rules which apply to the pod read; None if they can tell any node apart."""
+    if rulebook.rules != RULES or not BY_KIND.issuperset(map(type, applying)):
+        return None
+    affinity = pod.spec.affinity.node_affinity
+    required = affinity.required_during_scheduling_ignored_during_execution
+    terms = [one.preference for one in affinity.preferred_during_scheduling_ignored_during_execution]
+    terms += required.node_selector_terms if required is not None else ()
+    labels = frozenset((*pod.spec.node_selector, *(one.key for term in terms for one in term.match_expressions)))
+    return None if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms) else labels
