@@ -141,6 +141,11 @@ CASES = {
     ),
     "a higher priority takes it": ("", [A, B, *CRASHED, *running("p", queue="a", priority=1), 70, *stale("v0")]),
     "a gang waits beside room": ("start", [*pending("v", 2, 2), ev.Stopped()]),
+    "the room is reserved for another job": (
+        "",
+        [*pending("v", 2, 2), *pending("w", 3, 2), ev.Stopped(reserved=(("n", ("w0",)),))],
+    ),
+    "it is reserved for nobody": ("leak", [ev.Stopped(reserved=(("n", ()),))]),
     "it fits into no rack": ("", [OTHER_RACK, *pending("v", 3, 2, in_one_rack=True), ev.Stopped()]),
     "it is split over racks": (
         "part",

@@ -17,6 +17,7 @@ from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.holds import whole_amounts
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
@@ -142,7 +143,7 @@ class EntryReader(NamedTuple):
             return None
         job = Job(key=JobKey(*hold.beneficiary), priority=charge.priority, preemptibility=charge.preemptibility)
         payer = Payer(charge.queue, Stage.PROMISED, job.is_preemptible)
-        return PodEntry(ChargeEntry(payer, ChargeRange.exactly(charge.amounts)), {})
+        return PodEntry(ChargeEntry(payer, ChargeRange.exactly(whole_amounts(charge.amounts))), {})
 
     def _counts(self, pod: Pod, commitment: Commitment | None) -> bool:
         if pod.spec.scheduler_name in self.sources.scheduler_names:

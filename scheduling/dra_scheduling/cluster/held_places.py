@@ -8,7 +8,7 @@ from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult
-from dra_scheduling.model.holds import CONTROLLER, Beneficiary, Hold, HoldCharge
+from dra_scheduling.model.holds import CONTROLLER, Beneficiary, Hold, HoldCharge, StoredAmounts
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 
@@ -82,7 +82,7 @@ def charge_for(cluster: Cluster, pod: Pod) -> HoldCharge:
     """
     job, book = cluster.jobs.job_of(pod), cluster.charges.book()
     entry = None if book is None else book.pods.get(pod.key)
-    amounts: dict[str, int] = {}
+    amounts: StoredAmounts = {}
     if book is not None and entry is not None:
         own = (
             book.claims[key].own for key in entry.claims if key in book.claims and sum(book.users[key].values()) == 1

@@ -12,7 +12,7 @@ from dra_scheduling.cluster.held_places import controller_of, is_usable
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
 from dra_scheduling.fit.reservation import NODE_RESERVED
 from dra_scheduling.fit.rules import first_refusal
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.holds import RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 from dra_scheduling.state.hold_book import PLACE_FREED
@@ -23,7 +23,8 @@ _OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
 
 def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     """Return in words the first place that is held for others and could help a refused job; empty if there is none."""
-    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if cluster.holds else None
+    has_places = len(cluster.holds) > cluster.holds.count_of(RESERVATION)
+    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if has_places else None
     if outcome is None or not outcome.wake & PLACE_FREED:
         return ""
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in outcome.reasons):
@@ -73,7 +74,7 @@ def _in_queue(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
 
 
 def _on_nodes(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
-    nodes = sorted(cluster.holds.nodes)
+    nodes = sorted({one.node for one in cluster.holds if one.pod is not None})
     # A gang may lack the room of a node that would take each of its members alone.
     is_gang = cluster.jobs.job_of(pod).is_gang
     for node in nodes if is_gang else nodes_that_may_help(cluster, pod, dict.fromkeys(nodes, _OF_NODES)):

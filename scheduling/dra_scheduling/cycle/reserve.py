@@ -274,8 +274,8 @@ class Reservations(LoopPart):
         if (preemptor := preemptor_of(cluster, refusals)) is None:
             return _Review.CANNOT
         if (known := self._jobs.get(job.key)) is not None:
-            if self._awaits_devices(known, now):
-                return self._keep(job.key, current, known.released + RELEASE_SECONDS)
+            if now < (until := self._awaits_devices_until(known)):
+                return self._keep(job.key, current, until)
             if self._give_up_on_pods(known, first, now) is _Review.CANNOT:
                 return _Review.CANNOT
         times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
@@ -324,14 +324,12 @@ class Reservations(LoopPart):
                 closed.update(one.node for one in self._reserved.holds_of(key))
         return closed
 
-    def _awaits_devices(self, job: ReservingJob, now: float) -> bool:
-        """Whether a pod has left and its devices are not free yet, so that its node would seem to be taken for good."""
-        if now >= job.released + RELEASE_SECONDS:
-            return False
+    def _awaits_devices_until(self, job: ReservingJob) -> float:
+        """Return until when the devices of pods that have left are waited for. They would seem taken for good."""
         claims = filter(None, map(self._cluster.claims.get, job.releasing))
-        nodes = [one.node for one in self._reserved.holds_of(job.job)]
-        is_cooling = any(one.kind == COOLDOWN for node in nodes for one in self._book.on(node))
-        return is_cooling or any(one.status.allocation is not None for one in claims)
+        released = job.released + RELEASE_SECONDS if any(one.status.allocation for one in claims) else 0.0
+        own = {one.node for one in self._reserved.holds_of(job.job)}
+        return max([released, *(one.until or 0.0 for one in self._book.of_kind(COOLDOWN) if one.node in own)])
 
     def _lapses_at(self, job: ReservingJob, first: RefusedPod) -> float:
         terms = self._reserved.terms.get(job.job)

@@ -11,7 +11,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.jobs.system_pods import is_system_pod
-from dra_scheduling.model.holds import RESERVATION, Hold, ReservationTerms
+from dra_scheduling.model.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.queues.fair_shares import FairShares
@@ -60,7 +60,7 @@ class ReservedNodes:
     def of(self, job: tuple[str, str, str]) -> JobReservation | None:
         """Return the reservation of the job with this key."""
         terms = self.terms.get(job)
-        return terms and JobReservation(tuple(one.node for one in self.holds_of(job)), terms)
+        return None if terms is None else JobReservation(tuple(one.node for one in self.holds_of(job)), terms)
 
     def on(self, node: str) -> Hold | None:
         """Return the hold by which a node is reserved."""
@@ -101,7 +101,7 @@ class ReservedNodes:
         own = self.rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
         if key not in self._ranks:
-            self._ranks[key] = self._rank(terms.queue, terms.demand)
+            self._ranks[key] = self._rank(terms.queue, whole_amounts(terms.demand))
         return own < self._ranks[key]
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:

@@ -24,13 +24,20 @@ class Beneficiary(NamedTuple):
 
 
 NOBODY = Beneficiary()
+StoredAmounts = dict[str, int | float]
+"""In billionths. The API server turns a number of more than 64 bits, such as 1Ti of memory, into a float."""
+
+
+def whole_amounts(amounts: StoredAmounts) -> dict[str, int]:
+    """Return the amounts as queues count them."""
+    return {name: int(amount) for name, amount in amounts.items()}
 
 
 class HoldCharge(Value, frozen=True, kw_only=True):
     """What a hold counts as in a queue, and the rank by which other jobs may take it."""
 
     queue: str
-    amounts: dict[str, int] = {}
+    amounts: StoredAmounts = {}
     priority: int = 0
     preemptibility: str = ""
 
@@ -42,7 +49,7 @@ class ReservationTerms(Value, frozen=True, kw_only=True):
     """Tells it from the other reservations that exist at the same time."""
     queue: str = ""
     priority: int = 0
-    demand: dict[str, int] = {}
+    demand: StoredAmounts = {}
     lent_until: float | None = None
     """The last known end of the awaited pods. Pods that end by then may use the room."""
     is_end_known: bool = False

@@ -102,7 +102,7 @@ class RoomTimes:
             self._slots = {node: self._slots_on(node, counts) for node, counts in self._counts.items()}
         return self._slots
 
-    def counted(self, closed: Collection[str] = ()) -> list[tuple[FreeRoom, Collection[str]]]:
+    def counted(self, closed: Collection[str] = ()) -> Sequence[tuple[FreeRoom, Collection[str]]]:
         """Return the room that is free first by counting, with its domain's open nodes, for the best few domains."""
         slots, found = self.slots(), []
         for domain in (slots,) if self._preemptor.domains is None else self._preemptor.domains:
@@ -198,7 +198,7 @@ class RoomTimes:
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
         if one.hold is not None:
             # The job's own places are lent to it in its turn.
-            return -inf if one.hold.beneficiary == job.key else inf
+            return -inf if tuple(one.hold.beneficiary) == job.key else inf
         if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
             return None
         if one.node in self._own and not pod.metadata.is_deleting:

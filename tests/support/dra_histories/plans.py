@@ -74,6 +74,7 @@ class Plan(NamedTuple):
     steps: tuple[Step, ...]
     staleness_seconds: float = 60.0
     """The scheduler's setting. The checker expects the default, so another value plants a fault."""
+    reservation_seconds: float = 900.0
 
 
 def random_plan(seed: int) -> Plan:
@@ -106,7 +107,9 @@ def random_plan(seed: int) -> Plan:
             steps.append(Step(time, verb, name or coming.pop(0)))
         else:
             steps += _steps(dice, Step(time, verb), nodes, leaves, [one for one in wishes if one.name not in coming])
-    return Plan(tuple(nodes), tuple(queues), tuple(wishes), tuple(sorted(steps, key=lambda one: one.time)))
+    steps.sort(key=lambda one: one.time)
+    # By default, most histories are over before a job has waited long enough.
+    return Plan(tuple(nodes), tuple(queues), tuple(wishes), tuple(steps), reservation_seconds=dice.choice([30, 900]))
 
 
 def _scattered(dice: Random, wishes: list[Wish], nodes: int) -> tuple[list[Wish], list[tuple[str, str]]]:

@@ -35,7 +35,7 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 
 
 def play(plan: Plan) -> ev.History:
-    world = World(plan.staleness_seconds)
+    world = World(plan.staleness_seconds, plan.reservation_seconds)
     outside = _Outside(world, plan)
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
@@ -43,7 +43,7 @@ def play(plan: Plan) -> ev.History:
     while len(history) < MOST_EVENTS and idle < MOST_IDLE_TURNS and history[-1][0] < last + LONGEST_UNREST:
         end, known = max(last, history[-1][0]) + REST_SECONDS, len(history)
         if not world.advance(end):
-            return [*history, (end, ev.Stopped())]
+            return [*history, (end, ev.Stopped(reserved=world.stage.reserved()))]
         idle = idle + 1 if known == len(history) else 0
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
 

@@ -46,9 +46,11 @@ class Stage(SimulatedCluster):
     """Starts from stored objects alone. The `watcher` sees each change first, and `admit` returns what is stored."""
 
     def __init__(
-        self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, staleness_seconds: float
+        self, objects: Iterable, workloads: Iterable[dict], now: float, watcher, settings: dict[str, float]
     ) -> None:
-        super().__init__((), replace(SETTINGS, staleness_seconds=staleness_seconds), (), time_of(now))
+        # Older commits lack some settings.
+        known = {name: value for name, value in settings.items() if hasattr(SETTINGS, name)}
+        super().__init__((), replace(SETTINGS, **known), (), time_of(now))
         self._scheduler.observe(LeadershipChanged(is_leading=False), now)
         self.watcher = watcher
         self.api = WatchedApi(self._scheduler, now, self)
@@ -65,6 +67,13 @@ class Stage(SimulatedCluster):
         self._scheduler.observe(LeadershipChanged(is_leading=True), now)
         # The binder evicts the remaining victims.
         self.evictions.carry_out()
+
+    def reserved(self) -> tuple[tuple[str, tuple[str, ...]], ...]:
+        """Return each reserved node with the pods of its job."""
+        cluster = self.cluster
+        jobs = {pod.metadata.name: cluster.jobs.job_of(pod).key for pod in cluster.placements.pods.values()}
+        holds = (one for one in getattr(cluster, "holds", ()) if one.kind == "reservation")
+        return tuple((one.node, tuple(name for name in jobs if jobs[name] == one.beneficiary)) for one in holds)
 
     def next_time(self) -> float:
         when = self._scheduler.next_time()

@@ -52,8 +52,8 @@ def reference(owner: dict) -> dict:
 
 
 class World:
-    def __init__(self, staleness_seconds: float) -> None:
-        self._staleness_seconds = staleness_seconds
+    def __init__(self, staleness_seconds: float, reservation_seconds: float = 900.0) -> None:
+        self._settings = {"staleness_seconds": staleness_seconds, "reservation_seconds": reservation_seconds}
         self.history: ev.History = []
         self.pods: dict[str, LivePod] = {}
         """Those that have not finished."""
@@ -63,7 +63,7 @@ class World:
         self._timers: list[tuple[float, int, Callable]] = []
         self._serial = count(1)
         self._told = 0
-        self.stage = Stage(map(read, classes()), (), START, self, staleness_seconds)
+        self.stage = Stage(map(read, classes()), (), START, self, self._settings)
 
     @property
     def now(self) -> float:
@@ -190,7 +190,7 @@ class World:
     def _start_operator(self) -> None:
         objects = [read(write(one)) for one in self.stage.api.objects.values()]
         workloads = [raw for (kind, _), raw in self._stored.items() if kind in CUSTOM_KINDS]
-        self.stage = Stage(objects, workloads, self.stage.api.time, self, self._staleness_seconds)
+        self.stage = Stage(objects, workloads, self.stage.api.time, self, self._settings)
         self.down_until = self._told = 0
         self._note_evictions()
 

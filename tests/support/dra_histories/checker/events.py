@@ -119,9 +119,10 @@ class Acted(NamedTuple):
 
 
 class Stopped(NamedTuple):
-    """The end of the history."""
+    """The end of the history. `reserved` has each reserved node with the pods of the job that it is reserved for."""
 
     is_at_rest: bool = True
+    reserved: tuple[tuple[str, tuple[str, ...]], ...] = ()
 
 
 class Down(NamedTuple):

@@ -18,9 +18,11 @@ INVARIANTS = {
     "moved": "a workload is moved only if it survives that",
     "place": "a gang within its quota keeps its place when a pod fails",
     "start": "a gang that has room starts",
+    "leak": "a node is reserved only for a job that waits",
     "limit": "no queue exceeds its limit",
     "device": "no device is given out twice",
 }
+UNREST = "rest", "the cluster is still changing"
 PART_SECONDS = 300.0
 """So long a gang may run in part: for a pod to terminate, the grace period, and victims to make room."""
 MOST_EVICTIONS = 3
@@ -65,7 +67,7 @@ class _Reader:
             self._acted_at = self._disturbed_at = time
             self._returns.clear()
         elif kind is ev.Stopped:
-            yield from idle_faults(books) if events[0].is_at_rest else [("rest", "the cluster is still changing")]
+            yield from idle_faults(books, events[0].reserved) if events[0].is_at_rest else [UNREST]
         gangs = dict.fromkeys(one.gang for one in books.pods.values() if one.node)
         self._in_part = {gang: self._in_part.get(gang, time) for gang in gangs if gang.is_in_part}
 

@@ -1,7 +1,7 @@
 """Judges binds against nodes, devices, limits and minimums, and finds gangs that wait beside room that is theirs."""
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Container, Iterator, Sequence
 
 from dra_histories.checker.books import Books, Gang, Member, gpus, halves, has
 
@@ -27,10 +27,16 @@ def bind_faults(books: Books, bound: list[Member]) -> Iterator[tuple[str, str]]:
             yield "part", f"{gang.name} is split over racks"
 
 
-def idle_faults(books: Books) -> Iterator[tuple[str, str]]:
+def idle_faults(books: Books, reserved: Sequence[tuple[str, Sequence[str]]] = ()) -> Iterator[tuple[str, str]]:
     """Yield the gangs that do not run at rest, though free GPUs and their queues would let them."""
+    for node, pods in reserved:
+        if not any(name in books.pods and not books.pods[name].node for name in pods):
+            yield "leak", f"{node} is reserved for a job without pending pods"
     for gang in books.gangs.values():
-        if not gang.running and (sizes := _sizes(gang)) and _fits(books, gang, sizes) and _may(books, gang, sum(sizes)):
+        own = {one.made.pod for one in gang.members}
+        closed = {node for node, pods in reserved if own.isdisjoint(pods)}
+        sizes = [] if gang.running else _sizes(gang)
+        if sizes and _fits(books, gang, sizes, closed) and _may(books, gang, sum(sizes)):
             yield "start", f"{gang.name} stays pending, though it has room"
 
 
@@ -47,8 +53,8 @@ def _sizes(gang: Gang) -> list[int]:
     return sizes if pending else []
 
 
-def _fits(books: Books, gang: Gang, sizes: list[int]) -> bool:
-    nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned]
+def _fits(books: Books, gang: Gang, sizes: list[int], reserved: Container[str]) -> bool:
+    nodes = [one for one in books.nodes.values() if one.gpus and not one.is_cordoned and one.name not in reserved]
     nodes = [one for one in nodes if one.has_dra or not gang.workload.needs_dra]
     rivals = [one for one in books.pods.values() if one.node and one.gang.workload.is_lws and gang.workload.is_lws]
     closed = {

@@ -1,0 +1,264 @@
+# Each case has a world in the shorthand of tests/support/dra_builders, and steps. Without `nodes` there are a and b
+# with two GPUs each. `limit` of a pod is its activeDeadlineSeconds and `takes` its estimate, both in minutes.
+#
+# Steps: `wait` minutes, `add` or `change` a part of the world, `end` or `delete` pods, `remove` a node.
+# Then the step's expectations: `reserved` is every reserved node with its job, `started` the pods that the step
+# started with their nodes (none if left out), and `says` parts of messages. Nobody is evicted unless `evicts` says so.
+
+a gang reserves after 15 minutes, and starts before a later pod:
+  pods: &busy
+    x: {gpus: 1, runs: a, started: 0, limit: 60}
+    y: {gpus: 1, runs: b, started: 0, limit: 120}
+    m: &member {gpus: 2, group: g, count: 2}
+  groups: &gang {g: {min: 2}}
+  steps:
+    - {wait: 14, reserved: {}}
+    - {wait: 1, reserved: {a: g, b: g}, says: {m-00: "room on a, b is reserved for it, and is expected to be free by"}}
+    - {add: {pods: {late: {gpus: 1}}}, says: {late: "on 2: reserved for PodGroup default/g, except for jobs that end by"}}
+    - {end: [x], reserved: {a: g, b: g}}
+    - {end: [y], started: {m-00: a, m-01: b}, reserved: {}}
+
+only jobs that end in time are lent the room:
+  pods: *busy
+  groups: *gang
+  steps:
+    - &reserves {wait: 15, reserved: {a: g, b: g}}
+    - {add: {pods: {long: {gpus: 1, limit: 106}, unsure: {gpus: 1, takes: 106}}}}
+    - {add: {pods: {short: {gpus: 1, limit: 104}, brief: {gpus: 1, takes: 30}}}, started: {short: "*", brief: "*"}}
+    - {end: [x, y, brief], reserved: {a: g, b: g}}
+    - {end: [short], started: {m-00: "*", m-01: "*"}}
+
+nothing is lent while no end is known:
+  pods: &endless {x: {gpus: 1, runs: a}, y: {gpus: 1, runs: b}, m: *member}
+  groups: *gang
+  steps:
+    - {wait: 15, reserved: {a: g, b: g}, says: {m-00: "at an unknown time"}}
+    - {add: {pods: {short: {gpus: 1, limit: 1}}}, says: {short: "reserved for PodGroup default/g"}}
+
+a lone pod reserves the node that is free first, and takes one that is free sooner:
+  pods: &lone
+    x: {gpus: 1, runs: a, started: 0, limit: 120}
+    y: {gpus: 1, runs: b, started: 0, limit: 60}
+    big: {gpus: 2}
+  steps:
+    - &big {wait: 15, reserved: {b: big}}
+    - {end: [x], started: {big: a}, reserved: {}}
+
+a gang trades a node for one that has come free:
+  nodes: &three {a: {gpus: 2}, b: {gpus: 2}, c: {gpus: 2}}
+  pods: {<<: *busy, z: {gpus: 2, runs: c, started: 0, limit: 300}}
+  groups: *gang
+  steps:
+    - *reserves
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {end: [z], reserved: {a: g, c: g}, started: {late: b}}
+
+the reservation outlasts a pod whose claim is deallocated later:
+  pods: *busy
+  groups: *gang
+  restarts: [never, replayed]
+  steps:
+    - *reserves
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {delete: [x], reserved: {a: g, b: g}}
+    - {wait: 1, reserved: {a: g, b: g}}
+
+the next in line reserves before later jobs have their turns:
+  nodes: *three
+  pods:
+    x: {gpus: 2, runs: a, started: 0, limit: 60}
+    y: {gpus: 2, runs: b, started: 0, limit: 90}
+    z: {gpus: 1, runs: {c: 2}, started: 0, limit: 70}
+    big1: {gpus: 2}
+    big2: {gpus: 2}
+    small: {gpus: 1}
+  steps:
+    - {wait: 15, reserved: {a: big1}}
+    - {end: [x, z-c-0], started: {big1: a}, reserved: {c: big2}}
+
+what the job leaves over stays open:
+  nodes: {a: {gpus: 2, cpu: 8}}
+  slices: [{name: nics, driver: b, pool: nics, node: a, devices: [nic]}]
+  pods: {x: {gpus: 1, runs: a, cpu: 1}, big: {gpus: 2, cpu: 5}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {net: {wants: [{name: r, class: b}], cpu: 2}}}, started: {net: a}}
+    - {add: {pods: {web: {cpu: 2}}}, says: {web: reserved for Pod default/big}}
+    - {add: {pods: {agent: {cpu: 1}}}, started: {agent: a}}
+    - {end: [x], started: {big: a}}
+
+devices of a plugin are reserved too:
+  nodes: {a: {has: {nvidia.com/gpu: 2}}}
+  pods: {x: {gpus: 1, by: plugin, runs: a}, big: {gpus: 2, by: plugin}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {late: {gpus: 1, by: plugin}}}}
+    - {end: [x], started: {big: a}}
+
+shares of a device, which counting cannot judge:
+  nodes: {a: {}, b: {}}
+  slices:
+    - {name: a, pool: a, node: a, devices: [{name: g, shared: true, has: {memory: "10"}}]}
+    - {name: b, pool: b, node: b, devices: [{name: g, shared: true, has: {memory: "10"}}]}
+  steps:
+    - {add: {pods: {x: {wants: [{name: r, takes: {memory: "6"}}], limit: 90}}}, started: {x: a}}
+    - {add: {pods: {y: {wants: [{name: r, takes: {memory: "6"}}], limit: 60}}}, started: {y: b}}
+    - {add: {pods: {big: {wants: [{name: r, takes: {memory: "9"}}]}}}}
+    - *big
+    - {end: [y], started: {big: b}, reserved: {}}
+
+a higher priority passes, and the job looks elsewhere:
+  pods: *lone
+  steps:
+    - *big
+    - {add: {pods: {vip: {gpus: 1, priority: 5, limit: 600, selector: {kubernetes.io/hostname: b}}}}, started: {vip: b}, reserved: {a: big}}
+
+a higher priority takes the reservation over:
+  pods: *lone
+  steps:
+    - *big
+    - {add: {pods: {vip: {gpus: 2, priority: 5, spec: {preemptionPolicy: Never}}}}}
+    - {wait: 15, reserved: {b: vip}}
+    - {end: [y], started: {vip: b}, reserved: {a: big}}
+
+a preemptor passes:
+  nodes: &one {a: {gpus: 2}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {vip: {gpus: 2, priority: 5}}}, evicts: [x]}
+    - {end: [x], started: {vip: a}}
+
+a new priority counts:
+  priorities: {high: 5}
+  pods: {<<: *endless, big: {gpus: 2, group: h, spec: {preemptionPolicy: Never}}}
+  groups: {g: {min: 2, metadata: {creationTimestamp: "2029-01-01T00:00:00Z"}}, h: {min: 1}}
+  steps:
+    - *reserves
+    - {change: {groups: {h: {min: 1, spec: {priorityClassName: high}}}}, reserved: {a: h}}
+
+a job that can never fit holds up nobody:
+  pods: {<<: *lone, aaa: {gpus: 3}, aab: {gpus: 2, selector: {model: none}}}
+  steps: [*big, {wait: 30, reserved: {b: big}}]
+
+only nodes that the job can use:
+  nodes: {a: {gpus: 2}, b: {gpus: 2, taints: ["x=y:NoSchedule"]}}
+  pods: *lone
+  steps: [{wait: 15, reserved: {a: big}}]
+
+a gang reserves within one rack:
+  nodes:
+    a: {gpus: 2, labels: {rack: r1}}
+    b: {gpus: 2, labels: {rack: r1}}
+    c: {gpus: 2, labels: {rack: r2}}
+    d: {gpus: 2, labels: {rack: r2}}
+  topologies: {default: {levels: [rack]}}
+  pods: {<<: *busy, z: {gpus: 1, runs: d, started: 0, limit: 200}}
+  groups: {g: {min: 2, required: rack}}
+  steps: [*reserves]
+
+other hardware is reserved side by side:
+  nodes: {a: {gpus: 2, labels: {model: old}}, b: {gpus: 2, labels: {model: new}}, c: {gpus: 2, labels: {model: old}}}
+  pods:
+    x: {gpus: 1, runs: {a: 1, b: 1, c: 1}}
+    p1: {gpus: 2, selector: {model: old}}
+    p2: {gpus: 2, selector: {model: old}}
+    p3: {gpus: 2}
+    p4: {gpus: 2, selector: {model: new}}
+  steps: [{wait: 15, reserved: {a: p1, b: p4}}]
+
+a cordoned or lost node is replaced, until the job cannot fit:
+  nodes: *three
+  pods: {<<: *busy, z: {gpus: 2, runs: c, started: 0, limit: 300}}
+  groups: *gang
+  steps:
+    - *reserves
+    - {change: {nodes: {a: {gpus: 2, closed: true}}}, reserved: {b: g, c: g}}
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {remove: c, reserved: {}, started: {late: b}}
+
+a deleted job leaves nothing:
+  pods: *busy
+  groups: *gang
+  steps:
+    - *reserves
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {end: [m-00, m-01], reserved: {}, started: {late: "*"}}
+
+a gang that lacks a pod reserves nothing:
+  pods: *busy
+  groups: *gang
+  steps: [*reserves, {end: [m-01], reserved: {}}]
+
+a gang that is scaled down keeps what it needs:
+  pods: *busy
+  groups: *gang
+  steps: [*reserves, {change: {groups: {g: {min: 1}}}, reserved: {a: g}}]
+
+a service is not awaited:
+  objects:
+    web: {apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: web, namespace: default, uid: web}, spec: {replicas: 1}}
+  pods:
+    x: {gpus: 1, runs: a, metadata: {ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: web, controller: true}]}}
+    y: {gpus: 1, runs: {b: 2}}
+    m: *member
+    zbig: {gpus: 2}
+  groups: *gang
+  steps: [{wait: 15, reserved: {b: zbig}}]
+
+pods that do not end are given up on, until they end:
+  pods: *endless
+  groups: *gang
+  restarts: [never, replayed]
+  steps:
+    - *reserves
+    - {add: {pods: {late: {gpus: 1}}}}
+    - {wait: 719, reserved: {a: g, b: g}}
+    - {wait: 2, reserved: {}, started: {late: "*"}}
+    - {end: [x, y]}
+    - *reserves
+
+an estimate that is overrun keeps the room, and lends it no more:
+  pods: {x: {gpus: 1, runs: a, started: 0, takes: 30, limit: 600}, y: {gpus: 2, runs: b, started: 0, limit: 100}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {wait: 20, reserved: {a: big}}
+    - {add: {pods: {short: {gpus: 1, takes: 1}}}}
+    - {wait: 45, reserved: {b: big}, started: {short: a}}
+
+a job above its share keeps out only jobs that are above theirs:
+  nodes: {a: {gpus: 4}}
+  quotas: {q: 2, r: 1, s: 1}
+  pods: {x: {gpus: 1, runs: a, queue: s, is: non-preemptible}, big: {gpus: 4, queue: q}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {own: {gpus: 1, queue: q}, greedy: {gpus: 2, queue: s}}}}
+    - {add: {pods: {modest: {gpus: 1, queue: r}}}, started: {modest: a}}
+
+a job that only its limit keeps waiting reserves nothing:
+  quotas: {q: {quota: 2, limit: 2}}
+  pods: {x: {gpus: 1, runs: a, queue: q}, big: {gpus: 2, queue: q}, huge: {gpus: 2, queue: q, group: g, count: 2}}
+  groups: {g: {min: 2, queue: q}}
+  steps: [{wait: 60, reserved: {}}]
+
+a running gang gets its lost member back:
+  nodes: *one
+  pods: {m: {gpus: 1, group: g, runs: {a: 2}}, big: {gpus: 2}}
+  groups: *gang
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {end: [m-a-0]}
+    - {add: {pods: {again: {gpus: 1, group: g}}}, started: {again: a}, reserved: {a: big}}
+
+a gang that is kept out is told for whom:
+  nodes: {a: {gpus: 4}, b: {gpus: 1}}
+  pods: {x: {gpus: 1, runs: a}, big: {gpus: 4}}
+  groups: *gang
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {add: {pods: {m: {gpus: 1, group: g, count: 2}}}, says: {m-00: reserved for Pod default/big}}
+
+the setting turns it off:
+  seconds: -1
+  pods: *lone
+  steps: [{wait: 600, reserved: {}}]

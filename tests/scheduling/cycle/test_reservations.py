@@ -1,0 +1,196 @@
+"""Jobs that have waited long reserve room, lend it to jobs that end in time, and leave nothing behind."""
+
+from pathlib import Path
+from random import Random
+
+import pytest
+import yaml
+from msgspec import json
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import merged
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
+from dra_scheduling.cycle.reserve import ReserveState
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.holds import RESERVATION
+from dra_scheduling.model.pods import Node, Pod, PodCondition
+from dra_scheduling.wire import read, write
+
+CASES = yaml.load(Path(__file__).with_name("reservations.yaml").read_text(), yaml.CSafeLoader)
+RESTARTS = ("never", "stored", "replayed")
+REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
+
+
+def with_times(world, now):
+    born = {"metadata": {"creationTimestamp": time_of(now)}}
+
+    def pod(said):
+        spec = {"activeDeadlineSeconds": 60 * said["limit"]} if "limit" in said else {}
+        notes = {RUN_TIME_ANNOTATION: f"{said['takes']}m"} if "takes" in said else {}
+        return merged(merged(born, said), {"spec": spec, "metadata": {"annotations": notes}})
+
+    groups = {name: merged(born, said) for name, said in world.get("groups", {}).items()}
+    return {**world, "groups": groups, "pods": {name: pod(said) for name, said in world.get("pods", {}).items()}}
+
+
+class Waiting(VictimWorld):
+    """Pods start as soon as they are placed, and the scheduler is replaced as `restart` says."""
+
+    def __init__(self, world, restart="never"):
+        start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
+        settings = SchedulerSettings(staleness_seconds=-1, reservation_seconds=world.get("seconds", 900))
+        super().__init__(objects_of(start), settings)
+        self.restart, self.started = restart, {}
+        self.wait(0)
+
+    @property
+    def reserved(self):
+        return {one.node: one.beneficiary.name for one in self.scheduler.cluster.holds.of_kind(RESERVATION)}
+
+    def wait(self, seconds):
+        end = self.now + seconds
+        while True:
+            self.run()
+            for name, node in self.placed.items():
+                self.started[name] = node
+                self.bind(self.requests[name])
+            if (due := self.scheduler.next_time()) is None or due > end:
+                break
+            self.now = max(self.now, due)
+        self.now = end
+
+    def end(self, name):
+        self.remove(Pod, name)
+        for kind, claim in list(self.objects):
+            if kind is ResourceClaim and claim.rpartition("-")[0] == name:
+                self.remove(kind, claim)
+
+    def replace_scheduler(self):
+        old = self.scheduler
+        if self.restart == "replayed":
+            state = replace(old.state, reserve=json.decode(json.encode(old.state.reserve), type=ReserveState))
+            self.scheduler = Scheduler(old.settings, reporter=self, objects=self.objects.values(), state=state)
+        elif self.restart == "stored" and self.reserved:
+            self.start_anew(old.settings)
+            self.wait(0)
+
+    def start_anew(self, settings):
+        book = self.scheduler.cluster
+        stored = [read(write(book.stored_holds.hold_set(node))) for node in book.holds.nodes]
+        self.scheduler = Scheduler(settings, reporter=self)
+        for one in (*stored, *map(self.with_condition, self.objects.values())):
+            self.scheduler.observe(ObjectChanged(one), self.now)
+        self.scheduler.observe(LeadershipChanged(is_leading=True), self.now)
+
+    def with_condition(self, one):
+        is_refused = isinstance(one, Pod) and not one.spec.node_name and one.metadata.name in self.says
+        return replace(one, status=replace(one.status, conditions=REFUSED)) if is_refused else one
+
+    def take(self, step):
+        self.started, self.victims = {}, []
+        self.put(*objects(with_times(step.get("add") or step.get("change") or {}, self.now)))
+        for name in step.get("end", ()):
+            self.end(name)
+        for name in step.get("delete", ()):
+            self.remove(Pod, name)
+        if "remove" in step:
+            self.remove(Node, step["remove"])
+        self.wait(60 * step.get("wait", 0) or 2)
+
+
+@pytest.mark.parametrize(
+    ("name", "restart"), [(name, one) for name, case in CASES.items() for one in case.get("restarts", RESTARTS)]
+)
+def test_a_case(name, restart):
+    world = Waiting(CASES[name], restart)
+    for number, step in enumerate(CASES[name]["steps"]):
+        world.take(step)
+        started = step.get("started", {})
+        assert {pod: "*" if started.get(pod) == "*" else node for pod, node in world.started.items()} == started, number
+        assert world.reserved == step.get("reserved", world.reserved), number
+        assert world.victims == step.get("evicts", []), number
+        for pod, text in step.get("says", {}).items():
+            assert text in world.says[pod]
+        world.replace_scheduler()
+
+
+LONE = CASES["a lone pod reserves the node that is free first, and takes one that is free sooner"]
+
+
+@pytest.mark.parametrize("why", ["the job is gone", "the setting is off"])
+def test_a_new_leader_ends_a_stored_reservation_that_is_of_no_use(why):
+    world = Waiting(LONE)
+    world.wait(900)
+    assert world.reserved
+    if why == "the job is gone":
+        del world.objects[Pod, "big"]
+    world.start_anew(replace(world.scheduler.settings, reservation_seconds=900 if why == "the job is gone" else -1))
+    world.wait(0)
+    assert (world.reserved, world.scheduler.cluster.stored_holds.take_outdated()) == ({}, {"b": None})
+
+
+def test_the_time_that_a_pod_has_waited_outlasts_a_restart():
+    world = Waiting(LONE)
+    world.wait(600)
+    world.start_anew(world.scheduler.settings)
+    world.wait(299)
+    assert world.reserved == {}
+    world.wait(1)
+    assert world.reserved == {"b": "big"}
+    assert (world.scheduler.backlog.reserving_jobs, world.scheduler.backlog.reserved_nodes) == (1, 1)
+
+
+def test_a_reservation_is_read_back_with_the_floats_that_the_server_makes_of_large_amounts():
+    pods = {"x": {"gpus": 1, "runs": "a", "queue": "q"}, "big": {"gpus": 2, "memory": "1Ti", "queue": "q"}}
+    world = Waiting({"nodes": {"a": {"gpus": 2, "memory": "2Ti"}}, "quotas": {"q": 2}, "pods": pods})
+    world.wait(900)
+    written = world.scheduler.cluster.stored_holds.hold_set("a")
+    text = json.encode(write(written)).replace(b"1099511627776000000000", b"1.099511627776e+21")
+    assert b"e+21" in text
+    assert read(json.decode(text)) == written
+
+
+def test_pods_with_any_run_time_share_two_classes():
+    world = Waiting(LONE)
+    world.wait(900)
+    world.put(*objects(with_times({"pods": {f"p{n}": {"gpus": 1, "limit": n} for n in range(1, 100)}}, world.now)))
+    cluster = world.scheduler.cluster
+    assert len({present_class(cluster, pod) for pod in cluster.pending() if pod.metadata.name != "big"}) == 2
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_no_large_job_starves_and_no_reservation_leaks(seed):
+    """Small jobs keep all nodes in use. They have limits, no limits, or estimates that are too short."""
+    dice, minutes = Random(seed), 20
+    nodes = {f"n{number}": {"gpus": 4} for number in range(3)}
+    world = Waiting({"nodes": nodes}, RESTARTS[seed % 3])
+    kinds = [{"limit": 4 * minutes}, {}, {"takes": minutes}]
+    ends, large, waits = {}, {}, []
+    for tick in range(40):
+        for name in [name for name, end in ends.items() if end <= tick]:
+            del ends[name]
+            world.end(name)
+        pods = {f"s{tick}x{n}": {"gpus": 1, **dice.choice(kinds)} for n in range(3 if tick < 30 else 0)}
+        groups = {}
+        if tick in {3, 15}:
+            size = dice.randint(1, 3)
+            groups, large[f"g{tick}-0"] = {f"g{tick}": {"min": size}}, tick
+            pods |= {f"g{tick}-{n}": {"gpus": 4, "group": f"g{tick}"} for n in range(size)}
+        world.take({"add": {"pods": pods, "groups": groups}, "wait": minutes})
+        ends |= {name: tick + (1 if name.startswith("g") else dice.randint(1, 3)) for name in world.started}
+        waits += [tick - large[name] for name in world.started if name in large]
+        cluster = world.scheduler.cluster
+        assert set(world.reserved.values()) <= {cluster.jobs.job_of(pod).key.name for pod in cluster.pending()}
+        assert world.victims == []
+        world.replace_scheduler()
+    assert len(waits) == 2
+    assert max(waits) <= 6
+    assert (world.reserved, world.scheduler.cluster.pending()) == ({}, ())
