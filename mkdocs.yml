@@ -21,6 +21,7 @@ nav:
       - use/placement.md
       - use/queues.md
       - use/gangs.md
+      - use/waiting.md
       - use/workloads.md
       - use/preemption.md
       - use/migrating.md

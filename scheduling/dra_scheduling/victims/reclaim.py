@@ -10,7 +10,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.bindrequests import RECLAIM
-from dra_scheduling.model.holds import MOVE, REPLACEMENT
+from dra_scheduling.model.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
@@ -100,7 +100,8 @@ class Reclaim(Rights):
         jobs = {unit.job.key for unit in units} if running else ()
         for hold in holds if running else ():
             if (charge := hold.charge) and charge.queue in running and JobKey(*hold.beneficiary) not in jobs:
-                yield VictimCharge(queue=charge.queue, amounts=charge.amounts, surplus=charge.amounts)
+                amounts = whole_amounts(charge.amounts)
+                yield VictimCharge(queue=charge.queue, amounts=amounts, surplus=amounts)
 
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
         charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
@@ -204,5 +205,6 @@ def _being_moved(cluster: Cluster) -> dict[str, Amounts]:
     found: dict[str, Amounts] = {}
     for move in cluster.holds.of_kind(MOVE):
         if move.charge is not None and cluster.placements.takes_room(move.id):
-            found[move.charge.queue] = plus(found.get(move.charge.queue, NO_AMOUNTS), move.charge.amounts)
+            amounts = whole_amounts(move.charge.amounts)
+            found[move.charge.queue] = plus(found.get(move.charge.queue, NO_AMOUNTS), amounts)
     return found
