@@ -92,7 +92,9 @@ PLAN_SECONDS = _histogram(
 NODECLAIMS_WRITTEN = _counter(
     "nodeclaims_written", "NodeClaims that were created or extended by further pods, by result.", "result"
 )
-VICTIMS_IN_VAIN = _counter("victims_in_vain", "Pods that were evicted for a promise that the scheduler then gave up.")
+VICTIMS_IN_VAIN = _counter(
+    "victims_in_vain", "Pods that were evicted for a job that did not get their place, or lost it within ten minutes."
+)
 EVICTION_BRAKES = _counter("eviction_brakes", "Pauses that began for jobs that were evicted again and again.")
 NOMINATED_PODS = _counter("nominated_pods", "Pods that a NodeClaim was created or extended for.")
 NODECLAIM_STEPS = _counter("nodeclaim_steps", "Steps in the life cycle of NodeClaims, by kind of step.", "step")

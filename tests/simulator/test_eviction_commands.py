@@ -58,7 +58,7 @@ def test_every_other_pod_has_a_reason_to_stay() -> None:
     (search,) = simulated()["victimSearches"]
 
     assert search["spared"] == {
-        "not needed: no smaller or younger set of victims was found": 1,
+        "not needed: no victims were found that lose less work": 1,
         "of equal or higher priority": 1,
         "protected by PodDisruptionBudget default/b": 1,
         "ranked above the victims by priority": 1,

@@ -176,7 +176,7 @@ class JobTurns:
         tried = promises.in_promised_subgroups(pods) if held else pods
         found, steps = allocate_job(self.cluster, tried, budget, self._hints)
         if held:
-            found = promises.after_turn(held, pods, found)
+            found = promises.after_turn(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
             return found, steps
         found = self._releases.after_turn(found, now)

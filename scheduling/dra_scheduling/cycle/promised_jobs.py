@@ -18,6 +18,7 @@ from dra_scheduling.cycle.held_replacements import was_evicted
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.cycle.vain_evictions import VainEvictions
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
@@ -46,6 +47,8 @@ class PromisedJobs(LoopPart):
     ) -> None:
         self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
         self.moves = HeldMoves(cluster, moves)
+        self._vain = VainEvictions(cluster, reporter)
+        self._vain.promised(one.assignment for one in cluster.placements.promised())
         self._made: dict[str, Assignment] = {}
         self._withdrawn: dict[str, Assignment] = {}
         self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
@@ -75,12 +78,18 @@ class PromisedJobs(LoopPart):
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Follow victims, their claims and promised nodes."""
         self.observe(change.value, change.now)
+        if change.is_removed:
+            self._vain.end_lost()
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Take over the moves and promises of an earlier leader."""
-        if isinstance(event, LeadershipChanged) and event.is_leading:
+        if not isinstance(event, LeadershipChanged):
+            return
+        self._vain.forget_all()
+        if event.is_leading:
             self.moves.rebuild()
             promises = self._placements.promised()
+            self._vain.promised(one.assignment for one in promises)
             self._touched = {one.assignment.pod.metadata.uid for one in promises}
             evicted = {pod.metadata.uid for pod in self._placements.pods.values() if promises and was_evicted(pod)}
             for one in (each.assignment for each in promises):
@@ -168,7 +177,7 @@ class PromisedJobs(LoopPart):
     def valid(self, held: list[Promise], now: float) -> list[Promise]:
         """Return the promises of a job, or withdraw them if they no longer hold."""
         if held and is_void(self._cluster, held, now):
-            self._give_up(held)
+            self.withdraw(held)
             return []
         return held
 
@@ -179,14 +188,15 @@ class PromisedJobs(LoopPart):
         leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
         return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
 
-    def after_turn(self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome]) -> Sequence[Outcome]:
+    def after_turn(
+        self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float
+    ) -> Sequence[Outcome]:
         """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
-        if any(isinstance(one, Assignment) for one in found):
-            self.withdraw(held)
+        if placed := [one for one in found if isinstance(one, Assignment)]:
+            self._vain.placed(held, placed, now)
         elif any(map(self._placements.awaits_victims, held)):
             return self._waiting(pods)
-        else:
-            self._give_up(held)
+        self.withdraw(held)
         return found
 
     def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
@@ -196,12 +206,15 @@ class PromisedJobs(LoopPart):
         self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
         found = replace(found, pods=[one for one in found.pods if one.hold is None])
         self._reporter.evicting(found)
+        self._vain.evicting((one.uid for one in found.pods if not one.is_leaving), now)
         self._note_heirs(found)
         displaced = self.held_by(one.pod for one in found.pods if one.standing.state is OccupantState.NOMINATED)
         self.withdraw(displaced)
         until = expiry(found, now)
         self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())
         for assignment in promised(self._cluster, found, until):
+            self._vain.ended(assignment.pod.metadata.uid)
+            self._vain.promised((assignment,))
             self._placements.promise(as_promise(assignment))
             self._made[assignment.pod.metadata.uid] = assignment
         return self._waiting(pods)
@@ -227,6 +240,7 @@ class PromisedJobs(LoopPart):
         """Return the decisions with the promises of this call. All pods have been settled."""
         while self.retries:
             self._pods.queue.retry_at(*self.retries.popitem())
+        self._vain.end_lost()
         if not self._made and not self._withdrawn:
             return decisions
         made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
@@ -238,18 +252,11 @@ class PromisedJobs(LoopPart):
             withdrawn_promises=tuple(one for uid, one in withdrawn.items() if uid not in replaced),
         )
 
-    def _give_up(self, held: Sequence[Promise]) -> None:
-        placements = self._placements
-        uids = [victim.uid for one in held if one.assignment.promise for victim in one.assignment.promise.victims]
-        self._reporter.evicted_in_vain(
-            sum(placements.is_terminating(uid) or not placements.takes_room(uid) for uid in uids)
-        )
-        self.withdraw(held)
-
     def withdraw(self, held: Iterable[Promise]) -> None:
         """End the promises, and have their BindRequests deleted unless another decision replaces them."""
         for one in held:
             uid = one.assignment.pod.metadata.uid
+            self._vain.ended(uid)
             self._cluster.holds.wake()
             if self._placements.promise_of(uid) is not None:
                 self._cluster.forget(uid)

@@ -49,7 +49,7 @@ class CycleReporter(Protocol):
         """Take note that victims were chosen for a job."""
 
     def evicted_in_vain(self, pods: int) -> None:
-        """Take note that a promise was given up after so many of its victims were evicted."""
+        """Take note that so many pods were evicted for a job that did not get their place, or soon lost it."""
 
     def disrupting(self, decision: Decision) -> None:
         """Take note that nodes were chosen to be removed."""

@@ -11,11 +11,12 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.victims.bounds import DemandRooms
+from dra_scheduling.victims.consolidation import Consolidate
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
-from dra_scheduling.victims.rights import AwaitLeaving, Consolidate, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
@@ -88,7 +89,7 @@ def _search(
     turn: SearchTurn,
     is_late: IsLate,
 ) -> SearchResult:
-    occupants.refresh()
+    occupants.refresh(now)
     budget = SearchBudget(steps=settings.steps + MEMBER_STEPS * preemptor.count, is_late=is_late)
     searches = _Searches(occupants, preemptor, settings, now, budget, turn)
     failures: dict[str, NoVictims] = {}
@@ -166,7 +167,9 @@ class _Searches(msgspec.Struct):
 
 
 def _is_no_worse(sparing: Victims, first: Victims) -> bool:
-    """Whether no budget is violated, and no victim would come back and preempt a pod that was spared for it."""
+    """Whether no budget is violated, no gang goes for one pod, and no victim would preempt one that was spared."""
+    if sparing.stops_gang and first.cost.pods == 1:
+        return False
     spared = {one.standing for one in set(first.pods).difference(sparing.pods)}
     taken = {one.standing for one in set(sparing.pods).difference(first.pods)}
     outranks = any(one.queue == other.queue and one.priority > other.priority for one in taken for other in spared)

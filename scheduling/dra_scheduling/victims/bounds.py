@@ -3,7 +3,7 @@
 A bound only ever says no. Whether a job fits is for the rules to say.
 """
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping
 from typing import NamedTuple
 
 import msgspec
@@ -117,21 +117,16 @@ class RoomBound:
             if not self._released[one]:
                 self._add(one, -1)
 
-    def fewest(self, occupants: Sequence[Occupant]) -> int:
-        """Return how many of these occupants have to be released at least."""
-        needs = [room.need for room in self._rooms.values()]
-        most = 0
+    def lacking(self) -> dict[str, int]:
+        """Return, by resource, how much has to be released at least."""
+        needs, found = [room.need for room in self._rooms.values()], dict[str, int]()
         for name in needs[0] if needs else ():
             free = [one.get(name, 0) for one in self._free.values()]
             lacking = self.count * min(need.get(name, 0) for need in needs)
             lacking -= free[0] if len(free) == 1 else sum(max(amount, 0) for amount in free)
-            gains = sorted(one.gain.get(name, 0) for one in occupants) if lacking > 0 else []
-            count = 0
-            while lacking > 0 and gains:
-                lacking -= gains.pop()
-                count += 1
-            most = max(most, count)
-        return most
+            if lacking > 0:
+                found[name] = lacking
+        return found
 
     def shortage(self) -> Refusal:
         """Return why the bound is not met."""

@@ -6,19 +6,17 @@ Then units are put back, the most important first. Where counting is exact, all 
 
 import heapq
 from bisect import bisect_left
-from collections.abc import Callable, Collection, Iterable, Sequence
-from itertools import combinations
+from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.bounds import RoomBound
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.trials import Trials
-from dra_scheduling.victims.units import FREE, Cost, Unit, occupants_of
+from dra_scheduling.victims.units import FREE, Cost, Unit, cost_of, loss_by, occupants_of
 
 FEW_UNITS = 10
 """The subsets of so many units are searched for a cheaper set."""
-SUBSET_TRIALS = 24
 
 
 class Solution(NamedTuple):
@@ -32,9 +30,10 @@ class DomainSearch:
     """Remembers which sets were tried in one domain. Units are always passed in order, the first victim first."""
 
     def __init__(
-        self, preemptor: Preemptor, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound]
+        self, preemptor: Preemptor, trials: Trials, nodes: Collection[str], bounds: Sequence[RoomBound], now: float
     ) -> None:
         self._preemptor, self._trials, self._nodes, self._bounds = preemptor, trials, nodes, bounds
+        self._now = now
         self._counted: set[Unit] = set()
         self._tried: dict[frozenset[Unit], tuple[Assignment, ...]] = {} if preemptor.is_undecided else {frozenset(): ()}
 
@@ -49,6 +48,10 @@ class DomainSearch:
         if key not in self._tried and self._evict_if_enough(units):
             self._tried[key] = self._trials.place(self._nodes)
         return self._tried.get(key, ())
+
+    def proposal(self, units: Sequence[Unit]) -> list[Unit]:
+        """Return the set that is tried first, without the pods that leave anyway; empty if the units are too few."""
+        return [] if self.unmet_bound(units) else [unit for unit in self._guess(units) if unit.tier != FREE]
 
     def grow(self, units: Sequence[Unit]) -> Solution | None:
         """Return a set that makes room; None if not even all units do, or the budget is spent."""
@@ -86,19 +89,34 @@ class DomainSearch:
         # With affinity or spread, a pod that was put back can make another victim needless.
         return found if self._preemptor.is_monotone or len(found.units) == before else self.shrink(found)
 
-    def subsets(
-        self, units: Sequence[Unit], cost: Callable[[Sequence[Unit]], Cost | None], most: int
-    ) -> list[list[Unit]]:
-        """Return some subsets of at most so many of the first units that meet the bounds, the cheapest first.
-
-        Those whose cost is None are left out.
-        """
+    def subsets(self, units: Sequence[Unit], known: Cost | None) -> list[list[Unit]]:
+        """Return the subsets of the first units that meet the bounds and may cost less than `known`."""
         free = [unit for unit in units if unit.tier == FREE]
-        paid = [unit for unit in units if unit.tier != FREE][:FEW_UNITS]
-        sets = [[*free, *some] for size in range(1, min(most, len(paid)) + 1) for some in combinations(paid, size)]
-        self._trials.steps += len(sets) * len(paid)
-        priced = [(price, one) for one in sets if not self.unmet_bound(one) and (price := cost(one)) is not None]
-        return [one for _, one in sorted(priced, key=lambda pair: pair[0])[:SUBSET_TRIALS]]
+        limit = known.major if known is not None and not known.violations else None
+
+        def is_cheaper(some: Sequence[Unit]) -> bool:
+            return limit is None or cost_of(some, self._now).major < limit
+
+        paid = [unit for unit in units if unit.tier != FREE and is_cheaper((unit,))][:FEW_UNITS]
+        found: list[list[Unit]] = []
+
+        def branch(undecided: int, chosen: list[Unit]) -> None:
+            """Decide on the dearest of the first so many. These, the chosen and the free ones are released."""
+            self._trials.steps += len(paid)
+            if not undecided:
+                found.extend([[*free, *chosen]] if chosen else ())
+                return
+            unit = paid[undecided - 1]
+            self._restore((unit,))
+            if all(bound.is_met for bound in self._bounds):
+                branch(undecided - 1, chosen)
+            self._release((unit,))
+            if is_cheaper(more := [unit, *chosen]):
+                branch(undecided - 1, more)
+
+        if not self.unmet_bound((*free, *paid)):
+            branch(len(paid), [])
+        return found
 
     def _put_back(self, found: Solution) -> Solution:
         """Put back each unit without which the job has any placement."""
@@ -160,22 +178,24 @@ class DomainSearch:
         for unit in units:
             for node in {one.node for one in unit.occupants}:
                 by_node.setdefault(node, []).append(unit)
-        heap: list[tuple[tuple[object, ...], str]] = []
+        heap: list[tuple[tuple[object, ...], str, int]] = []
 
         def offer(node: str) -> None:
             before = bound.slots
             some = self._release_slot(bound, by_node[node])
             if some:
-                pods = sum(len(unit.occupants) for unit in some if unit.tier != FREE)
                 gained = min(bound.slots, bound.count) - before
-                heapq.heappush(heap, ((max(unit.tier for unit in some), pods / gained, places[some[-1]]), node))
+                price = max(unit.tier for unit in some), loss_by(some, self._now) // gained, places[some[-1]]
+                heapq.heappush(heap, (price, node, gained))
                 self._restore(some)
 
         for node in () if bound.is_met else by_node:
             offer(node)
         while heap and not bound.is_met:
-            _, node = heapq.heappop(heap)
-            self._release_slot(bound, by_node[node])
+            _, node, gained = heapq.heappop(heap)
+            # A gang is dearer than it was if less of its room is needed by now.
+            if gained <= bound.count - bound.slots:
+                self._release_slot(bound, by_node[node])
             if bound.slots < bound.count:
                 offer(node)
 

@@ -15,12 +15,13 @@ from dra_scheduling.model.bindrequests import CONSOLIDATE, RECLAIM
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.brake import Brake, spared_message
 from dra_scheduling.victims.budgets import budgets_left
+from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt
-from dra_scheduling.victims.rights import FOREIGN, Consolidate, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
 from dra_scheduling.victims.units import Tier, Unit, occupants_of
 from dra_scheduling.victims.victim_search import Victims
@@ -55,7 +56,7 @@ def eviction_refusal(cluster: Cluster, eviction: ForJob | Stranded, settings: Ev
 
 def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Iterator[str]:
     occupants, preemptor, found = eviction.occupants, eviction.preemptor, eviction.found
-    occupants.refresh()
+    occupants.refresh(now)
     victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
     if not victims:
         return
@@ -67,7 +68,7 @@ def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, 
     yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
     running = [one for one in victims if one.pod.spec.node_name]
     if found.reason == CONSOLIDATE:
-        yield from (f"{one.pod.key}: without another place" for one in running if one.uid not in found.moves)
+        yield from (f"{one.pod.key}: {NO_PLACE}" for one in running if one.uid not in found.moves)
     for job, pods in _by_job(running):
         yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
     may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and found.reason != CONSOLIDATE

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
 from enum import IntEnum
 from functools import cached_property
+from math import inf
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -14,7 +15,8 @@ from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.gangs.node_counts import DEVICES
-from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
+from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.holds import CONTROLLER, Hold, HoldCharge
@@ -73,6 +75,7 @@ class Occupant:
         """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
         self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
+        self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
 
     @property
     def uid(self) -> str:
@@ -117,6 +120,16 @@ class Occupant:
             self._cluster.holds.put(self.hold)
 
     @cached_property
+    def works_since(self) -> float:
+        """Its start or its last checkpoint; infinite if it has not started."""
+        return inf if self.hold else work_since(self._cluster.jobs, self.pod, inf)
+
+    @property
+    def age(self) -> float:
+        """Orders pods that lose the same: the later start or checkpoint first."""
+        return -(self.started if self.works_since == inf else self.works_since)
+
+    @cached_property
     def devices(self) -> frozenset[DeviceID]:
         """The devices that it uses or is promised, alone or with others."""
         allocations = [claim.status.allocation for claim in self.claims]
@@ -154,7 +167,13 @@ class Occupants:
         self.standings = Counter[Standing]()
         self.shared_pools: dict[str, frozenset[PoolKey]] = {}
         """By node, the pools that other nodes reach too. Most nodes have no entry."""
+        self.now = -inf
+        """The time at which costs are reckoned."""
         self._tables: dict[Hashable, dict[str, Any]] = {}
+        self._cost_tables: dict[Hashable, dict[str, Any]] = {}
+        self._overdue_at: dict[str, float] = {}
+        """By node, when the next of its pods outlives its estimate."""
+        self._changed_gangs: set[JobKey] = set()
         self._cursor = -1
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
@@ -162,8 +181,10 @@ class Occupants:
         cluster.jobs.watchers.append(self._jobs_changed)
         cluster.jobs.group_watchers.append(self._group_touched)
 
-    def refresh(self) -> None:
-        """Read the nodes again that have changed."""
+    def refresh(self, now: float | None = None) -> None:
+        """Read the nodes again that have changed, and set the time."""
+        if now is not None and now != self.now:
+            self._set_time(now)
         while self._touched_groups:
             self._stale.update(one.node for one in self.cluster.holds.held_for(self._touched_groups.pop()))
         changed = self.cluster.changes.since(self._cursor)
@@ -174,13 +195,29 @@ class Occupants:
         for node in stale:
             if node in self.cluster.nodes:
                 self._read(node)
+        while self._changed_gangs:
+            leaves = self.groups.get(self._changed_gangs.pop(), {}).values()
+            nodes = {one.node for leaf in leaves for one in leaf} - stale
+            for table in self._cost_tables.values():
+                for node in nodes:
+                    table.pop(node, None)
 
     def table(self, key: Hashable) -> dict[str, Any]:
         """Return a cache by node name, from which a node's entry is dropped when the node changes."""
-        table = self._tables[key] = self._tables.pop(key, {})
-        if len(self._tables) > KEPT_TABLES:
-            del self._tables[next(iter(self._tables))]
-        return table
+        return _table(self._tables, key)
+
+    def cost_table(self, key: Hashable) -> dict[str, Any]:
+        """Return a `table` for lower bounds of costs. An entry is also dropped whenever a cost on the node may fall."""
+        return _table(self._cost_tables, key)
+
+    def inseparable(self, job: Job) -> list[Occupant]:
+        """Return the placed members of a gang that can lose none without all the others, else nothing."""
+        if job.disruption is DisruptionMode.SINGLE or job.is_evicted_singly:
+            return []
+        leaves = self.groups.get(job.key, {}).values()
+        if job.disruption is DisruptionMode.MINIMUM and sum(map(len, leaves)) > job.root.lacking({}):
+            return []
+        return [one for leaf in leaves for one in leaf]
 
     def of(self, pods: Iterable[Pod]) -> list[Occupant]:
         """Return those of the pods that take room on a known node."""
@@ -189,6 +226,12 @@ class Occupants:
     def has_other_members(self, one: Occupant) -> bool:
         """Whether other members of its job are placed too."""
         return one.is_grouped and sum(map(len, self.groups.get(one.job.key, {}).values())) > 1
+
+    def _set_time(self, now: float) -> None:
+        if now < self.now:
+            self._stale.update(self.on)
+        self.now = now
+        self._stale.update(node for node, time in self._overdue_at.items() if time < now)
 
     def _touch(self, node: str) -> None:
         if node in self.on:
@@ -203,22 +246,26 @@ class Occupants:
 
     def _drop(self, node: str) -> None:
         self.shared_pools.pop(node, None)
+        self._overdue_at.pop(node, None)
         self._drop_entries(node)
         for one in self.on.pop(node, ()):
             del self.by_uid[one.pod.metadata.uid]
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
-                self._group_changed(one.job.key)
+                self._group_changed(one.job)
             self.standings[one.standing] -= 1
             if not self.standings[one.standing]:
                 del self.standings[one.standing]
 
     def _drop_entries(self, node: str) -> None:
-        for table in self._tables.values():
+        for table in (*self._tables.values(), *self._cost_tables.values()):
             table.pop(node, None)
 
-    def _group_changed(self, key: JobKey) -> None:
+    def _group_changed(self, job: Job) -> None:
         """Forget an empty group, and what is cached about the only member of one, since `has_other_members` changes."""
+        key = job.key
+        if not job.is_evicted_singly:
+            self._changed_gangs.add(key)
         leaves = self.groups[key].values()
         size = sum(map(len, leaves))
         if not size:
@@ -239,11 +286,20 @@ class Occupants:
         for one in found:
             if one.is_placed_member:
                 if one.job.key in self.groups:
-                    self._group_changed(one.job.key)
+                    self._group_changed(one.job)
                 self.groups.setdefault(one.job.key, {}).setdefault(one.leaf, set()).add(one)
+        if times := [one.overdue_at for one in found if self.now <= one.overdue_at < inf]:
+            self._overdue_at[node] = min(times)
         pools = cluster.pools.on_node(cluster.nodes[node].place)
         if shared := frozenset(pool.key for pool in pools if cluster.pools.is_shared(pool.key)):
             self.shared_pools[node] = shared
+
+
+def _table(tables: dict[Hashable, dict[str, Any]], key: Hashable) -> dict[str, Any]:
+    table = tables[key] = tables.pop(key, {})
+    if len(tables) > KEPT_TABLES:
+        del tables[next(iter(tables))]
+    return table
 
 
 def _as_pod(hold: Hold, pod: Pod) -> Pod:

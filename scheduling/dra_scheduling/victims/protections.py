@@ -57,7 +57,7 @@ class Protections:
                 measure = "priority" if verdict.queue_rank == highest.queue_rank else "their queue's share"
                 found[f"ranked above the victims by {measure}"] += count
             elif verdict != FREE:
-                found["not needed: no smaller or younger set of victims was found"] += count
+                found["not needed: no victims were found that lose less work"] += count
         return found
 
     def staying(self, nodes: Iterable[str]) -> list[str]:

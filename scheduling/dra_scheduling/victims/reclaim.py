@@ -14,6 +14,7 @@ from dra_scheduling.model.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts
+from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge, VictimTally
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState, Standing
@@ -45,7 +46,9 @@ class Reclaim(Rights):
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
         self._ranks: dict[str, int | str] = {queue: self._queue_protection(queue, demand) for queue in sorted(queues)}
         payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
-        self._ranks |= {queue: rank for rank, queue in enumerate(in_victim_order(table, payers, lambda _: NO_AMOUNTS))}
+        classes: dict[object, int] = {}
+        for queue in in_victim_order(table, payers, lambda _: NO_AMOUNTS):
+            self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
         super().__init__(occupants, preemptor)
 
     @property
@@ -198,6 +201,16 @@ class ReclaimAndPreempt(Reclaim):
     def _queue_rank(self, standing: Standing) -> int | str:
         is_preempted = standing.queue == self._job.queue and standing.priority < self._job.priority
         return -1 if is_preempted else super()._queue_rank(standing)
+
+
+def _rank_class(table: ShareTable, queue: str) -> object:
+    """Return a value that is equal for queues among which lost work decides, however far above its share each is."""
+    found = []
+    for name in table.tree.path(queue):
+        held = table.charges.staying(name)
+        is_over = (table.dominant_share(held, bound) > 1 for bound in (table.entitled(name), table.deserved(name)))
+        found.append((*is_over, table.tree.terms(name).priority))
+    return tuple(found)
 
 
 def _being_moved(cluster: Cluster) -> dict[str, Amounts]:

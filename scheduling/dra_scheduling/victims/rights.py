@@ -3,11 +3,11 @@
 from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
-from dra_scheduling.model.bindrequests import CONSOLIDATE, PREEMPT
+from dra_scheduling.model.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.units import FREE, Tier, Unit
+from dra_scheduling.victims.units import FREE, Cost, Tier, Unit
 
 FOREIGN = "held by pods of other schedulers"
 BEING_BOUND = "not bound yet"
@@ -44,6 +44,10 @@ class Rights:
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:  # noqa: ARG002 - by default all may go
         """Return the units that may not go together with the others, each with the reason."""
         return {}
+
+    def too_dear(self, least: Cost) -> bool:  # noqa: ARG002 - by default a right holds at any cost
+        """Whether no victims may go that cost so much or more."""
+        return False
 
     def for_placed(self, pods: Sequence[Pod]) -> "Rights":  # noqa: ARG002 - by default the job's size does not count
         """Return the rights of the job if exactly these of its pods are placed."""
@@ -110,27 +114,3 @@ class AwaitLeaving(Rights):
 
     def _queue_rank(self, standing: Standing) -> int | str:  # noqa: ARG002 - nobody is evicted
         return "not terminating"
-
-
-class Consolidate(Rights):
-    """Victims are preemptible pods whose replacements fit on other nodes."""
-
-    reason = CONSOLIDATE
-    title = "consolidation"
-
-    def protection(self, unit: Unit) -> str:
-        """Return why the unit would not come back elsewhere."""
-        if any(one.hold for one in unit.occupants):
-            return "held for a later pod"
-        pods = [one.pod for one in unit.occupants]
-        if any(pod.metadata.controller is None for pod in pods):
-            return "without a controller"
-        if not all(map(self._cluster.jobs.comes_back, pods)):
-            return "not known to come back"
-        has_named_claim = any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims)
-        return "tied to a named ResourceClaim" if has_named_claim else ""
-
-    def _queue_rank(self, standing: Standing) -> int | str:
-        if standing.priority > self._job.priority:
-            return "of higher priority"
-        return "nominated" if standing.state is OccupantState.NOMINATED else 0

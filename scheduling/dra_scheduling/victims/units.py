@@ -8,6 +8,7 @@ import msgspec
 
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
 from dra_scheduling.jobs.membership import LAST_TASK, task_order
+from dra_scheduling.victims.lost_work import loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
@@ -23,13 +24,14 @@ FREE = Tier(OccupantState.LEAVING)
 
 
 class Cost(NamedTuple):
-    """Orders sets of victims, as kube-scheduler orders nodes.
+    """Orders sets of victims: as kube-scheduler orders nodes, but by the work that is lost before the number of pods.
 
-    `jobs` counts those that lose more than their surplus. `age` is the earliest start time, negated.
+    `jobs` counts those that lose more than their surplus. `age` is that of the oldest pod.
     """
 
     violations: int = 0
     tier: Tier = FREE
+    loss: int = 0
     pods: int = 0
     jobs: int = 0
     priorities: int = 0
@@ -38,7 +40,7 @@ class Cost(NamedTuple):
     @property
     def major(self) -> tuple[int, Tier, int]:
         """The part for which other sets are worth trying. The rest breaks ties."""
-        return self.violations, self.tier, self.pods
+        return self.violations, self.tier, self.loss
 
 
 class Unit(msgspec.Struct, frozen=True, eq=False):
@@ -56,16 +58,20 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
         return self.occupants[0].job
 
     @property
-    def order(self) -> tuple[object, ...]:
-        """A total order, the first victim first: by tier, surplus, size, lone pods, the youngest, devices, name."""
+    def is_gang(self) -> bool:
+        """Whether it stops a job of several pods."""
+        return len(self.occupants) > 1 and not self.is_surplus
+
+    def order(self, now: float) -> tuple[object, ...]:
+        """Return a total order, the first victim first: by tier, loss, surplus, lone pods, the youngest, name."""
         first = self.occupants[0]
         return (
             self.tier,
+            loss_by((self,), now),
             not self.is_surplus,
-            len(self.occupants),
             first.has_pod_group,
             first.job.key.kind == COMPOSITE_GROUP,
-            -first.started,
+            first.age,
             first.size,
             first.pod.key,
         )
@@ -76,7 +82,14 @@ def occupants_of(units: Iterable[Unit]) -> list[Occupant]:
     return list({one: None for unit in units for one in unit.occupants})
 
 
-def cost_of(units: Iterable[Unit], violations: int = 0) -> Cost:
+def loss_by(units: Iterable[Unit], now: float) -> int:
+    """Return what is lost by evicting the units; nothing for pods that leave anyway."""
+    paid = [unit for unit in units if unit.tier != FREE]
+    stops = [stop_loss(unit.occupants, now) for unit in paid if not unit.is_surplus]
+    return loss_of(occupants_of(paid), now) + sum(stops)
+
+
+def cost_of(units: Iterable[Unit], now: float, violations: int = 0) -> Cost:
     """Return the cost of evicting the units; pods that leave anyway cost nothing."""
     paid = [unit for unit in units if unit.tier != FREE]
     pods = occupants_of(paid)
@@ -85,10 +98,11 @@ def cost_of(units: Iterable[Unit], violations: int = 0) -> Cost:
     return Cost(
         violations,
         max(unit.tier for unit in paid),
+        loss_by(paid, now),
         len(pods),
         sum(not unit.is_surplus for unit in paid),
         sum(one.standing.priority for one in pods),
-        -min(one.started for one in pods),
+        max(one.age for one in pods),
     )
 
 
@@ -108,7 +122,7 @@ def units_of(occupants: Occupants, candidates: Iterable[tuple[Occupant, Tier]]) 
             groups.setdefault((one.job.key, tier), []).append(one)
     for (_, tier), members in groups.items():
         units += _units_of_group(occupants, members, tier)
-    return sorted(units, key=lambda unit: unit.order)
+    return sorted(units, key=lambda unit: unit.order(occupants.now))
 
 
 def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: Tier) -> Iterator[Unit]:

@@ -1,7 +1,7 @@
 """Which domains are worth a search and in which order, and which units could make room there."""
 
 import heapq
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator
 from itertools import groupby, islice
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
@@ -9,24 +9,29 @@ from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.bounds import DemandRooms, RoomBound
-from dra_scheduling.victims.occupants import Occupant, Occupants, Standing
+from dra_scheduling.victims.least_costs import LeastCosts
+from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, units_of
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.units import FREE, Cost, Unit, units_of
 
 LIMIT_VICTIMS = 32
 """For each pod that a limit refuses, so many pods on other nodes are candidates."""
 COUNT_STEPS = 5
 """What it costs to count one node."""
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
+TOO_DEAR = Refusal(
+    reason="NoVictims", message="a move would lose more work than it gains", wake=ClusterEvent.ROOM, found=-1
+)
 Domain = Collection[str]
 
 
 class Candidates:
     """The candidates of one job among the pods that have a tier."""
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, tiers: Mapping[Standing, Tier]) -> None:
+    def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights) -> None:
         self._occupants, self._cluster = occupants, occupants.cluster
-        self._preemptor, self._tiers = preemptor, tiers
+        self._preemptor, self._tiers, self._too_dear = preemptor, rights.tiers, rights.too_dear
         self.refused: list[tuple[Domain, Refusal]] = []
         """The domains that have been ruled out."""
         self.is_complete = True
@@ -36,7 +41,8 @@ class Candidates:
         self._anywhere = [one for one in self._holders_for_any_node() if one.standing in self._tiers]
         self._on_shared_pools = self._holders_of_shared_pools()
         remote = [*self._anywhere, *self._on_shared_pools]
-        self._first_remote = heapq.nsmallest(1, remote, key=lambda one: self._cheapest((one,), 1))
+        self._costs = LeastCosts(occupants, rights.tiers)
+        self._first_remote = [self._costs.of_any(remote)] if remote else []
 
     def domains(self) -> Iterator[tuple[Cost, Domain]]:
         """Yield the domains that counting does not rule out, each with a lower bound of its cost, the lowest first."""
@@ -49,6 +55,9 @@ class Candidates:
                     yield least, (node,)
             return
         found = [(self._least_cost(nodes), nodes) for nodes in self._preemptor.domains]
+        found = [
+            (TOO_DEAR if isinstance(cost, Cost) and self._too_dear(cost) else cost, nodes) for cost, nodes in found
+        ]
         self.refused += [(nodes, cost) for cost, nodes in found if isinstance(cost, Refusal)]
         yield from sorted([(cost, nodes) for cost, nodes in found if isinstance(cost, Cost)], key=lambda one: one[0])
 
@@ -62,32 +71,39 @@ class Candidates:
         return units_of(self._occupants, [(one, self._tiers[one.standing]) for one in pods])
 
     def _nodes(self) -> Iterator[tuple[Cost, str]]:
-        """Yield single nodes. A node is counted only once its first victim could be the best of all."""
-        key = frozenset(self._tiers.items())
-        rough: dict[str, tuple[Cost, str]] = self._occupants.table(key)
-        is_local = not self._first_remote
-        counted: dict[str, Cost | Refusal] = self._occupants.table((key, self._preemptor.demands)) if is_local else {}
+        """Yield single nodes. Each is counted only once a rougher or older bound is the lowest of all.
+
+        Costs grow with time, so an old bound is still a bound.
+        """
+        key, occupants = frozenset(self._tiers.items()), self._occupants
+        rough: dict[str, Cost] = occupants.cost_table(key)
+        counted: dict[str, tuple[Cost | Refusal, float]] = {}
+        if not self._first_remote:
+            counted = occupants.cost_table((key, self._preemptor.demands))
         heap: list[tuple[Cost, str]] = []
-        for node in self._occupants.on:
-            known = counted.get(node) if is_local else self._cheapest([*self._local((node,)), *self._first_remote], 1)
-            if known is None:
-                heap.append(rough.get(node) or rough.setdefault(node, (self._first_victim(node), node)))
-            elif isinstance(known, Cost):
+        for node in occupants.on:
+            if node not in counted:
+                least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
+                heap.append((min(least, *self._first_remote) if self._first_remote else least, node))
+            elif isinstance(known := counted[node][0], Cost):
                 heap.append((known, node))
             else:
                 self.refused.append(((node,), known))
         heapq.heapify(heap)
-        self.steps += 0 if is_local else len(heap)
+        self.steps += len(heap) if self._first_remote else 0
         while heap:
             cost, node = heapq.heappop(heap)
-            if node in counted:
-                yield cost, node
+            if self._too_dear(cost):
+                self.refused.append(((node,), TOO_DEAR))
                 continue
-            found = counted[node] = self._least_cost((node,))
-            if isinstance(found, Cost):
-                heapq.heappush(heap, (found, node))
-            else:
+            if node not in counted or counted[node][1] != occupants.now:
+                counted[node] = self._least_cost((node,)), occupants.now
+            if not isinstance(found := counted[node][0], Cost):
                 self.refused.append(((node,), found))
+            elif found == cost:
+                yield cost, node
+            else:
+                heapq.heappush(heap, (found, node))
 
     def _stays_closed(self, term: Domains, node: str) -> bool:
         """Whether affinity or spread keeps the pod off the node, and counts none of the pods that could go for it."""
@@ -96,15 +112,12 @@ class Candidates:
         self.steps += COUNT_STEPS
         return not any(term.selects(one.pod) for unit in self.units((node,)) for one in unit.occupants)
 
-    def _first_victim(self, node: str) -> Cost:
-        return self._cheapest(self._local((node,)), 1)
-
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
         self.steps += COUNT_STEPS * len(nodes)
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
         if bound.is_met:
-            return self._cheapest([*pods, *self._first_remote], 1)
+            return min([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote], default=Cost())
         paid: list[Occupant] = []
         for tier, group in groupby(pods, key=lambda one: tiers[one.standing]):
             some = list(group)
@@ -112,17 +125,8 @@ class Candidates:
             paid += some if tier != FREE else ()
             if bound.slots >= bound.count:
                 bound.restore(paid)
-                return self._cheapest(paid, max(bound.fewest(paid), 1))._replace(tier=tier)
+                return self._costs.of_enough(paid, bound.lacking())
         return bound.shortage()
-
-    def _cheapest(self, pods: Sequence[Occupant], count: int) -> Cost:
-        """Return a lower bound of the cost of so many of these pods."""
-        tier = min([self._tiers[one.standing] for one in pods], default=FREE)
-        if tier == FREE:
-            return Cost()
-        jobs = max(count - sum(map(self._occupants.has_other_members, pods)), 0)
-        priorities = sum(sorted([one.standing.priority for one in pods])[:count])
-        return Cost(0, tier, count, jobs, priorities, -sorted([one.started for one in pods])[-count])
 
     def _local(self, nodes: Domain) -> list[Occupant]:
         return [one for node in nodes for one in self._occupants.on[node] if one.standing in self._tiers]

@@ -1,6 +1,6 @@
 """The search for victims over all domains, under one kind of rights. It leaves the cluster as it was."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice
 from math import inf
 
@@ -10,18 +10,22 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, in_short
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.bounds import NOT_HELPFUL
 from dra_scheduling.victims.budgets import Budgets
+from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
 from dra_scheduling.victims.domain_search import FEW_UNITS, DomainSearch, Solution
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
-from dra_scheduling.victims.rights import Consolidate, Rights
+from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.settings import BudgetPolicy
 from dra_scheduling.victims.trials import Trials
-from dra_scheduling.victims.units import FREE, Cost, Unit, beyond_surplus, cost_of, counted_units, occupants_of
+from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, beyond_surplus, cost_of, counted_units, occupants_of
 from dra_scheduling.victims.victim_candidates import Candidates, Domain
 
 COMPARED_DOMAINS = 8
-"""The search ends after so many domains with a solution, even if the bounds leave room for a better one."""
+"""The search ends after so many different solutions, even if the bounds leave room for a better one."""
+SUBSET_TRIALS = 24
+LONE_STEPS = 20_000
+"""What the search for one pod in place of a gang may spend, even if no other steps are left."""
 UNIT_STEPS = 10
 SHOWN = 4
 OF_MINIMUM = "needed for the minimum of their gang"
@@ -41,6 +45,11 @@ class Victims(msgspec.Struct, frozen=True, kw_only=True):
     moves: Mapping[str, Assignment]
     spared: Mapping[str, int] = {}
     """The number of other placed pods, by why they stay."""
+
+    @property
+    def stops_gang(self) -> bool:
+        """Whether a job of several pods goes as a whole."""
+        return any(unit.is_gang for unit in self.units)
 
 
 class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
@@ -67,12 +76,16 @@ class VictimSearch:
         brake: bool = True,
     ) -> None:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
-        self._candidates = Candidates(occupants, preemptor, rights.tiers)
+        self._candidates = Candidates(occupants, preemptor, rights)
         self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
-        self._occupants, self._on = occupants, occupants.on
+        self._occupants, self._on, self._now = occupants, occupants.on, now
         self._budgets = Budgets(occupants)
         self._is_moving = isinstance(rights, Consolidate)
         self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
+        self._lone_tier: Tier | None = None
+        """That of a single pod that makes room, once a gang has called for the search of one."""
+        self._without_lone = FREE
+        """Up to this tier there is none."""
         self._is_proof = preemptor.is_monotone and not preemptor.is_undecided and self._candidates.is_complete
 
     @property
@@ -86,11 +99,12 @@ class VictimSearch:
         Without any after `share` steps, no further domain is begun.
         """
         found: list[Victims] = []
+        different: set[frozenset[Occupant]] = set()
         searched = skip
         self._is_proof &= not skip
         for least, nodes in islice(self._candidates.domains(), skip, None):
             if found:
-                is_enough = sum(not one.violating for one in found) >= COMPARED_DOMAINS or self._trials.is_spent
+                is_enough = len(different) >= COMPARED_DOMAINS or self._trials.is_spent
                 if is_enough or min(one.cost for one in found) <= least:
                     break
             elif self._trials.is_spent or self._trials.steps >= share:
@@ -99,7 +113,8 @@ class VictimSearch:
             searched += 1
             result = self._in_domain(nodes, least)
             if isinstance(result, Victims):
-                found.append(result)
+                found = self._sparing_gangs([*found, result])
+                different.update(() if result.violating else (frozenset(result.pods),))
             else:
                 self._candidates.refused.append((nodes, result))
         if not found:
@@ -107,11 +122,46 @@ class VictimSearch:
         best = min(found, key=lambda one: one.cost)
         return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
 
-    def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
+    def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
+        """Return the solutions so far. If the last stops a gang and one pod would do, no gang of its tier goes."""
+        tier = found[-1].cost.tier
+        if not found[-1].stops_gang or self._lone_tier is not None or tier <= self._without_lone:
+            return found
+        self._trials.limit = max(self._trials.limit, self._trials.steps + LONE_STEPS)
+        if (lone := self._lone_victim(tier)) is None:
+            self._without_lone = tier
+            return found
+        self._lone_tier = lone.cost.tier
+        return [lone, *(one for one in found if not one.stops_gang or one.cost.tier < lone.cost.tier)]
+
+    def _lone_victim(self, tier: Tier) -> Victims | None:
+        """Return the cheapest single pod up to this tier that makes room and violates no budget."""
+        best: Victims | None = None
+        for least, nodes in self._candidates.domains():
+            if least.tier > tier or self._trials.is_spent or (best is not None and best.cost <= least):
+                break
+            if least.pods > 1:
+                continue
+            search, units = self._begin(nodes)
+            free = [unit for unit in units if unit.tier == FREE]
+            lone = (unit for unit in units if FREE < unit.tier <= tier and not unit.occupants[1:])
+            sets = ([*free, unit] for unit in lone)
+            found = self._first_of(search, (one for one in sets if not search.unmet_bound(one)))
+            if found is not None and not found.violating:
+                best = found if best is None or found.cost < best.cost else best
+        return best
+
+    def _begin(self, nodes: Domain) -> tuple[DomainSearch, list[Unit]]:
+        """Return the search of a domain, and the units that may go, the first victim first."""
         bounds = self._candidates.bounds(nodes)
-        search = DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds)
         units = self._by_budgets(self._protections.unprotected(self._candidates.units(bounds[0].nodes)))
+        if (tier := self._lone_tier) is not None:
+            units = [unit for unit in units if not unit.is_gang or unit.tier < tier]
         self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
+        return DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now), units
+
+    def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
+        search, units = self._begin(nodes)
         usual = [unit for unit in units if not unit.is_substitute]
         found = self._among(search, usual, nodes, least)
         if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
@@ -148,6 +198,11 @@ class VictimSearch:
         """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
         left = units
         while True:
+            if self._is_moving and (dear := self._rights.unjustified(search.proposal(left))):
+                # This is known before any trial, and trials of moves are slow.
+                self._is_proof = False
+                self._protections.without(left, dear)
+                return NOT_TOGETHER
             with self._trials.undone():
                 solution = search.grow(left)
                 if solution is None:
@@ -172,12 +227,14 @@ class VictimSearch:
         return left
 
     def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
-        def cost(some: Sequence[Unit]) -> Cost | None:
-            found = cost_of(some, len(self._budgets.violations(occupants_of(some))))
-            return found if (known is None or found.major < known.major) and not self._offenders(some) else None
+        sets = search.subsets(units, known)
+        priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
+        priced.sort(key=lambda pair: pair[0])
+        return self._first_of(search, (one for cost, one in priced if known is None or cost.major < known.major))
 
-        most = FEW_UNITS if known is None or known.violations else known.pods - 1
-        for some in search.subsets(units, cost, most):
+    def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
+        """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
+        for some in islice((one for one in sets if not self._offenders(one)), SUBSET_TRIALS):
             with self._trials.undone():
                 placed = () if self._trials.is_spent else search.placement(some)
                 solution = search.shrink(Solution(some, placed)) if placed else None
@@ -205,14 +262,14 @@ class VictimSearch:
                 self._trials.evict_only(one for one in pods if one.is_leaving)
                 moves = self._trials.move(solution.assignments, [one.pod for one in moved])
             if stuck := {one for one in moved if one.pod.metadata.uid not in moves}:
-                return {unit: "without another place" for unit in solution.units if stuck.intersection(unit.occupants)}
+                return {unit: NO_PLACE for unit in solution.units if stuck.intersection(unit.occupants)}
         violating = frozenset(self._budgets.violations(pods))
         return Victims(
             reason=self._rights.reason,
             pods=pods,
             units=solution.units,
             assignments=solution.assignments,
-            cost=cost_of(solution.units, len(violating)),
+            cost=cost_of(solution.units, self._now, len(violating)),
             violating=violating,
             moves=moves,
         )

@@ -15,12 +15,13 @@ from dra_scheduling.provisioning.provisioning_result import Nomination
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.actions import ineligible, rights_of
 from dra_scheduling.victims.budgets import Budgets
+from dra_scheduling.victims.consolidation import Consolidate
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.last_check import ForJob, eviction_refusal
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.protections import Protections
-from dra_scheduling.victims.rights import Consolidate, Rights
+from dra_scheduling.victims.rights import Rights
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
 from dra_scheduling.victims.units import Unit, cost_of, occupants_of, units_of
 from dra_scheduling.victims.victim_search import Victims
@@ -51,7 +52,7 @@ class NodesWithVictims:
         launched = self._on_new_nodes()
         if not launched:
             return None
-        self._occupants.refresh()
+        self._occupants.refresh(self._now)
         # New nodes raise the fair shares, without which the job might have no right to reclaim.
         with self._cluster.shares.assuming(self._cluster.charges.demand(launched)):
             for rights in rights_of(self._occupants, self._preemptor, self._settings):
@@ -104,7 +105,7 @@ class NodesWithVictims:
 
     def _fewest(self, units: Sequence[Unit]) -> tuple[list[Unit], ProvisioningResult] | None:
         """Return victims with which the job has a plan: those of the cheapest nodes, less the needless ones."""
-        by_node = _cheapest_nodes_first(units)
+        by_node = _cheapest_nodes_first(units, self._now)
         chosen = [unit for some in by_node for unit in some]
         result = self._plan_without(chosen) if chosen else None
         if result is None:
@@ -152,7 +153,7 @@ class NodesWithVictims:
             pods=pods,
             units=units,
             assignments=tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations),
-            cost=cost_of(units),
+            cost=cost_of(units, self._now),
             violating=frozenset(Budgets(self._occupants).violations(pods)),
             moves={},
         )
@@ -165,13 +166,13 @@ class NodesWithVictims:
             self.retry_at = when
 
 
-def _cheapest_nodes_first(units: Sequence[Unit]) -> list[list[Unit]]:
+def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:
     """Return the units by the node of their first pod, up to `MOST_CANDIDATES` pods."""
     by_node: dict[str, list[Unit]] = {}
     for unit in units:
         by_node.setdefault(unit.occupants[0].node, []).append(unit)
     found, pods = [], 0
-    for some in sorted(by_node.values(), key=cost_of):
+    for some in sorted(by_node.values(), key=lambda some: cost_of(some, now)):
         if pods < MOST_CANDIDATES:
             found.append(some)
             pods += sum(len(unit.occupants) for unit in some)

@@ -43,9 +43,9 @@
   native: *two
   pods: *pair
   placed: [h, i]
-- name: a member of a plain PodGroup goes before a younger one of a tree
+- name: a member of a plain PodGroup goes before one of a tree that loses as much
   nodes: {a: {gpus: 2}}
   composites: {top: {}}
   native: {x: *child, plain: {}}
-  pods: {l: {<<: *running, started: 1}, m: {<<: *running, in: plain}, h: *high}
+  pods: {l: *running, m: {<<: *running, in: plain}, h: *high}
   victims: [m]

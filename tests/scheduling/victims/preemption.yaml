@@ -133,7 +133,7 @@
 - name: a shared claim is freed only by all its consumers
   nodes: {a: {gpus: 2}}
   claims: &shared {c: {has: [a/g1], users: [p1, p2]}}
-  pods: {p1: &user {runs: a, claims: [c], started: 1}, p2: *user, p3: {runs: a, gpus: 1}, h: *gpu}
+  pods: {p1: &user {runs: a, claims: [c], started: 900}, p2: *user, p3: {runs: a, gpus: 1}, h: *gpu}
   victims: [p3]
 - name: a consumer that stays keeps the claim
   nodes: {a: {gpus: 2}}

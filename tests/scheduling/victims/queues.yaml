@@ -55,3 +55,10 @@
   pvcs: {l-tmp: {pv: v, of: l}}
   pods: {bare: *p, l: {<<: *p, runs: b, moves: true, volumes: [{scratch: tmp}]}, h: {gpus: 2, queue: p}}
   victims: [l]
+- name: a queue does not reclaim with the share of a pod that is being moved
+  nodes: {a: {gpus: 2}, b: {gpus: 2}, c: {gpus: 1}}
+  quotas: {p: {quota: 1, weight: 0}, q: 1, r: 2}
+  pods:
+    {q1: {runs: a, gpus: 1, queue: q}, q2: {runs: c, gpus: 1, queue: q}, l: {<<: *p, runs: b, moves: true},
+     h: {gpus: 2, queue: r}, more: {gpus: 1, queue: p}}
+  victims: [l]

@@ -19,7 +19,7 @@
   groups: *elastic
   budgets: {b: 0}
   pods: {<<: *pods, young: {<<: *member, started: 10, budget: b}, h: {priority: 9, gpus: 1}}
-  victims: [big]
+  victims: [old]
 - name: no gang is left below its minimum
   nodes: *node
   groups: *elastic

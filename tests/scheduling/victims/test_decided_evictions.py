@@ -147,7 +147,7 @@ def test_a_job_that_displaces_a_nominee_does_not_inherit_its_victims():
     assert (list(world.requests), world.victims) == (["wide"], ["k", "l"])
 
 
-def test_a_queue_does_not_reclaim_with_the_share_of_a_pod_that_is_being_moved():
+def test_a_reclaimed_gang_moves_no_pod_to_come_back_above_its_share():
     def job(queue, gpus, minute, **more):
         created = {"creationTimestamp": time_of(NOW - 600 + 60 * minute)}
         return {"queue": queue, "gpus": gpus, "moves": True, "metadata": created, **more}
@@ -167,7 +167,7 @@ def test_a_queue_does_not_reclaim_with_the_share_of_a_pod_that_is_being_moved():
     played.run_for(600)
 
     evicted = [(one.pod.metadata.name, one.reason) for one in played.evictions.done]
-    assert sorted(evicted) == [("eval", "Consolidate"), *((f"train{name}", "Reclaim") for name in "abc")]
+    assert sorted(evicted) == [(f"train{name}", "Reclaim") for name in "abc"]
 
 
 class Loop:

@@ -11,6 +11,7 @@ from dra_builders.values import reserved_for
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.vain_evictions import SHORT_RUN_SECONDS
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
@@ -52,6 +53,8 @@ def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
     nodes = {f"n{number}": {"gpus": 4} for number in range(random.randint(1, 3))}
     world = VictimWorld(objects_of({"nodes": nodes, "quotas": {name: random.randint(0, 4) for name in "pqr"}}))
     pods: Json = {}
+    # A job may be the victim of one that arrives right after it, but not of one that was there all along.
+    is_calm = seed % 2
     for job in range(8):
         size, queue = random.choice((1, 1, 2, 3)), random.choice("pqr")
         pod = {"gpus": random.randint(1, 3), "priority": random.randint(0, 2), "group": f"g{job}"}
@@ -60,8 +63,10 @@ def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
         world.put(
             *objects_of({"groups": {f"g{job}": {"min": random.randint(1, size), "queue": queue}}, "pods": members})
         )
-        cycle(world, pods)
+        world.now += SHORT_RUN_SECONDS if is_calm else 0
+        while (cycle(world, pods) or world.requests) and is_calm:
+            assert len(pods) < 200
     rounds = [cycle(world, pods) for _ in range(20)]
     assert not any(rounds[-10:]), rounds
     assert not world.requests
-    assert not world.in_vain
+    assert not (is_calm and world.in_vain)

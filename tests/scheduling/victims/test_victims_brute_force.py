@@ -19,10 +19,19 @@ def is_cheaper(cluster: RandomCluster, other: Pods, victims: Pods) -> bool:
     """Reclaim comes before preemption. Which queue pays is a matter of fairness, so no further queue may."""
 
     def cost(pods: Pods) -> tuple[int, int]:
-        return max(cluster.pods[name]["priority"] for name in pods), len(pods)
+        return max(cluster.pods[name]["priority"] for name in pods), cluster.lost_work(pods)
 
     theirs, ours = cluster.queues_of(other), cluster.queues_of(victims)
+    if theirs <= ours and spares_gang(cluster, victims, other):
+        return False
     return OWN in ours - theirs or (theirs <= ours and cost(other) < cost(victims))
+
+
+def spares_gang(cluster: RandomCluster, pods: Pods, others: Pods) -> bool:
+    """Whether one pod of the gang's queue and priority goes in place of others that include the gang."""
+    if len(pods) > 1 or not cluster.stops_gang(others):
+        return False
+    return cluster.queues_of(pods) == {cluster.gang_queue} and not any(cluster.pods[one]["priority"] for one in pods)
 
 
 def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> dict[str, object]:
@@ -34,7 +43,7 @@ def features_of(cluster: RandomCluster, oracle: VictimOracle, victims: Pods) -> 
         "shared claim freed": any(claim["users"][1:] for claim in freed),
         "partitions freed for a card": freed and cluster.size == 2,
         "victims for a gang": victims and cluster.members > 1,
-        "gang evicted": cluster.gang and cluster.gang <= victims,
+        "gang evicted": cluster.stops_gang(victims),
         "surplus evicted": cluster.gang & victims and cluster.gang - victims,
         "reclaimed": others,
         "reclaimed with preemption": others and OWN in cluster.queues_of(victims),
@@ -61,6 +70,7 @@ def verdict_on(seed: int, features: Counter[str]) -> str:
         assert not allowed or "no victims found in" in world.says["h-00"], (seed, allowed, world.says["h-00"])
         return "missed" if allowed else "impossible"
     assert oracle.solutions_within(victims) == [victims], seed
+    assert not any(spares_gang(cluster, one, victims) for one in allowed), seed
     world.finish_evictions()
     world.run()
     assert (len(world.placed), sorted(world.victims)) == (cluster.members, sorted(victims)), (seed, world.says)

@@ -16,7 +16,7 @@ def topology(name: str, said: Json) -> Json:
 def pod_group(name: str, said: Json) -> Json:
     """Return a PodGroup of KAI."""
     below = [{"name": key, **_group(value)} for key, value in said.get("subgroups", {}).items()]
-    meta = {"name": name, "uid": name, "namespace": said.get("namespace", "default")}
+    meta = {"name": name, "uid": name, "namespace": said.get("namespace", "default"), **said.get("metadata", {})}
     spec = {**_group(said), "subGroups": below}
     return {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": meta, "spec": spec}
 

@@ -83,11 +83,24 @@ class RandomCluster:
         """Return the queues that the pods are in."""
         return {self.pods[name]["queue"] for name in pods}
 
+    def lost_work(self, pods: Pods) -> int:
+        """Return device seconds: from half an hour before the start, one for each pod, and 1,200 for each job."""
+        devices = {
+            name: sum(len(self.claims[key]["has"]) for key in self.pods[name].get("claims", ())) for name in pods
+        }
+        whole = [{name} for name in pods - self.gang] + [self.gang] * self.stops_gang(pods)
+        stopped = sum(any(devices[name] for name in job) for job in whole)
+        return 1200 * stopped + sum(1 + count * (1800 + self.pods[name]["started"]) for name, count in devices.items())
+
+    def stops_gang(self, pods: Pods) -> bool:
+        """Whether the whole gang is among the pods."""
+        return bool(self.gang) and self.gang <= pods
+
     def _queue(self, dice: Random) -> str:
         return dice.choice((OWN, "x", "x", "y")) if self.quotas else OWN
 
     def _add_pod(self, dice: Random, name: str, node: str, free: list[int]) -> None:
-        pod = self.pods[name] = {"runs": node, "cpu": dice.randint(1, 3), "started": dice.randint(1, 99)}
+        pod = self.pods[name] = {"runs": node, "cpu": dice.randint(1, 3), "started": dice.randint(1, 99) ** 2}
         pod |= {"priority": dice.choice((0, 0, 0, 0, 1, 1, 20, NON_PREEMPTIBLE)), "budget": dice.choice("bxxx")}
         pod |= (
             {"group": "low", "priority": 0, "queue": self.gang_queue}

@@ -47,7 +47,7 @@ class MetricsReporter(SilentReporter):
         OUTCOMES.labels(type(outcome).__name__.lower()).inc()
 
     def evicted_in_vain(self, pods: int) -> None:
-        """Count the victims of a promise that was given up."""
+        """Count victims whose place was not used."""
         VICTIMS_IN_VAIN.inc(pods)
 
     def nominated(self, pods: int) -> None:

@@ -1,0 +1,123 @@
+"""The right to move pods for a job, which it has only where that gains more work than it loses."""
+
+from collections.abc import Mapping, Sequence
+from functools import cached_property
+from math import inf
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.gangs.node_counts import NodeCounter
+from dra_scheduling.jobs.run_times import last_end
+from dra_scheduling.model.bindrequests import CONSOLIDATE
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
+from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.spare_devices import SpareDevices
+from dra_scheduling.victims.units import Cost, Unit, occupants_of
+
+GAINED_SECONDS = 3_600.0
+"""How much earlier a job is taken to start by a move, unless run times say that it is less."""
+NO_PLACE = "without another place"
+NOT_WORTH = "with more work to lose than a move gains"
+
+
+class Consolidate(Rights):
+    """Victims are preemptible pods whose replacements fit on other nodes."""
+
+    reason = CONSOLIDATE
+    title = "consolidation"
+
+    def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
+        self._pods = preemptor.pods[: preemptor.count]
+        super().__init__(occupants, preemptor)
+        self.refusal = self._next_victim()
+
+    def protection(self, unit: Unit) -> str:
+        """Return why the unit would not come back elsewhere, or is not worth moving."""
+        if any(one.hold for one in unit.occupants):
+            return "held for a later pod"
+        pods = [one.pod for one in unit.occupants]
+        if any(pod.metadata.controller is None for pod in pods):
+            return "without a controller"
+        if not all(map(self._cluster.jobs.comes_back, pods)):
+            return "not known to come back"
+        if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
+            return "tied to a named ResourceClaim"
+        if not all(self._spare.may_take(one, min(self._sizes)) for one in unit.occupants):
+            return NO_PLACE
+        return NOT_WORTH if self._lost((unit,)) >= self._weight * self._seconds else ""
+
+    def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
+        """Return all units if they lose more than the job gains until they end anyway."""
+        pods, now = occupants_of(units), self._occupants.now
+        end = last_end(self._cluster.jobs, (one.pod for one in pods), now)
+        # Nobody knows when a pod ends that is past its estimate.
+        seconds = self._seconds if end is None or end.time < now else min(self._seconds, end.time - now)
+        if not units or self._lost(units) < self._weight * seconds:
+            return {}
+        return dict.fromkeys(units, NOT_WORTH)
+
+    def too_dear(self, least: Cost) -> bool:
+        """Whether no set of at least this cost is worth moving."""
+        return any(self._sizes) and least.loss // ON_TIME >= self._weight * self._seconds
+
+    def _lost(self, units: Sequence[Unit]) -> int:
+        """Return the work that is lost. Unlike in the order of victims, that of an overdue pod counts in full."""
+        pods, now = occupants_of(units), self._occupants.now
+        if not any(self._sizes):
+            return sum([lost_seconds(one, now) for one in pods])
+        stops = sum([not unit.is_surplus and any(one.size for one in unit.occupants) for unit in units])
+        return sum([lost_work(one, now) for one in pods]) + stops * STOP_WORK
+
+    @cached_property
+    def _weight(self) -> int:
+        """The job's devices. Without any, its pods are weighed against the victims."""
+        return sum(self._sizes) or len(self._sizes)
+
+    @cached_property
+    def _sizes(self) -> list[int]:
+        return [_devices(self._cluster, pod) for pod in self._pods]
+
+    @cached_property
+    def _spare(self) -> SpareDevices:
+        return SpareDevices(self._occupants)
+
+    @cached_property
+    def _seconds(self) -> float:
+        """For how long the job gains from an earlier start: no longer than it runs."""
+        now = self._occupants.now
+        end = last_end(self._cluster.jobs, self._pods, now)
+        return min(GAINED_SECONDS, inf if end is None else end.time - now)
+
+    def _next_victim(self) -> str:
+        """Return why the job would soon be reclaimed: its queue is above its share, and another is short of its own."""
+        table, demand = self._cluster.shares.current(), self._cluster.charges.demand(self._pods)
+        queue, held = self._job.queue, table.charges.staying
+        names = [name for name in demand if name not in NODE_RESOURCES] or demand
+        for name in sorted(table.contended.intersection(names)):
+            if held(queue).get(name, 0) + demand[name] > table.entitled(queue)[name]:
+                others = table.shares[name].keys() - table.tree.path(queue)
+                if any(held(one).get(name, 0) < table.shares[name][one] for one in others):
+                    return f"queue {queue} would be above its fair share of {name}, and the job the next victim"
+        return ""
+
+    def _queue_rank(self, standing: Standing) -> int | str:
+        if standing.priority > self._job.priority:
+            return "of higher priority"
+        return "nominated" if standing.state is OccupantState.NOMINATED else 0
+
+
+def _devices(cluster: Cluster, pod: Pod) -> int:
+    """Return how many devices a pending pod takes at least, from DRA or from a device plugin."""
+    found = present_class(cluster, pod)
+    if (
+        isinstance(found, Refusal)
+        or (least := NodeCounter(cluster, (found,), ()).least_need(found.needs.extended)) is None
+    ):
+        return 0
+    return least.devices or sum(amount for name, amount in least.resources.items() if is_extended_name(name))

@@ -1,0 +1,33 @@
+"""What the eviction of a pod loses, in device seconds. These are integers, so that sums are exact."""
+
+from collections.abc import Iterable
+
+from dra_scheduling.victims.occupants import Occupant, OccupantState
+
+RESTART_SECONDS = 1_800
+"""What even a pod loses that has just started: it is stopped, waits, starts again, and loads its data."""
+STOP_WORK = 1_200
+"""What a job with devices loses besides if it is stopped, and not only shrinks."""
+ON_TIME = 10**12
+"""So many times more weighs the work of a pod that is within its estimate than that of one that has outlived it."""
+
+
+def lost_seconds(one: Occupant, now: float) -> int:
+    """Return the time since the start or the last checkpoint, and that of the restart."""
+    return RESTART_SECONDS + int(max(now - one.works_since, 0))
+
+
+def lost_work(one: Occupant, now: float) -> int:
+    """Return the work that has to be done again. Pods without devices are only counted, as kube-scheduler does."""
+    return 1 + one.size * lost_seconds(one, now)
+
+
+def loss_of(pods: Iterable[Occupant], now: float) -> int:
+    """Return the figure by which victims are chosen. It grows with time, until a pod outlives its estimate."""
+    return sum([lost_work(one, now) * (ON_TIME if now <= one.overdue_at else 1) for one in pods])
+
+
+def stop_loss(pods: Iterable[Occupant], now: float) -> int:
+    """Return what is added to their `loss_of` if these pods are a whole job."""
+    running = [one for one in pods if one.size and one.standing.state is OccupantState.RUNNING]
+    return max([STOP_WORK * (ON_TIME if now <= one.overdue_at else 1) for one in running], default=0)
