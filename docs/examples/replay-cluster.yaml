@@ -20,3 +20,24 @@ spec:
   nodeName: node-a
   pool: {name: node-a, generation: 1, resourceSliceCount: 1}
   devices: [{name: gpu-0}, {name: gpu-1}, {name: gpu-2}, {name: gpu-3}, {name: gpu-4}, {name: gpu-5}, {name: gpu-6}, {name: gpu-7}]
+---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: speech}
+spec:
+  resources:
+    gpu: {quota: 10, limit: -1, overQuotaWeight: 1}
+---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: vision}
+spec:
+  resources:
+    gpu: {quota: 18, limit: -1, overQuotaWeight: 1}
+---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: language}
+spec:
+  resources:
+    gpu: {quota: 20, limit: -1, overQuotaWeight: 1}

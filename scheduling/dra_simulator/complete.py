@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
 from dra_scheduling.grouping.pod_grouper import PodGrouper, Ungroupable, is_empty_relay, updated
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
@@ -117,6 +118,7 @@ class World(msgspec.Struct, frozen=True, kw_only=True):
     gpu: DeviceResource = DEFAULT_GPU
     eviction: EvictionSettings = DEFAULT_EVICTION
     left_out: tuple[InputProblem, ...] = ()
+    reservation_seconds: float = DEFAULT_WAIT
 
     def of(self, kind: type[K]) -> tuple[K, ...]:
         """Return the objects of one kind, by namespace and name."""

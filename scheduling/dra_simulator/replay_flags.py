@@ -15,7 +15,14 @@ from dra_scheduling.basics.times import duration_of
 AS_GIVEN = "as given"
 MOST_NODES = 100_000
 NOT_WITH_JOBS = {"explain": "--explain", "trace": "--trace", "seconds": "--for", "all_pods": "--all-pods"}
-SYNONYMS = {"node": "nodes", "eviction": "evict", "eviction-brake": "brake", "pod-consolidation": "consolidation"}
+SYNONYMS = {
+    "node": "nodes",
+    "eviction": "evict",
+    "eviction-brake": "brake",
+    "pod-consolidation": "consolidation",
+    "reservation": "reservation-seconds",
+    "reservations": "reservation-seconds",
+}
 TRUTH = {"": True, "on": True, "true": True, "yes": True, "off": False, "false": False, "no": False, "none": False}
 _NODES_IN_WORDS = re.compile(r"(?<![^\s,])([+-]?\d+)[ -]*(more|fewer|less|)[ -]*nodes?(?![^\s,])", re.IGNORECASE)
 _OF_QUEUE = re.compile(r"(quota|limit)[.:/](.+)|(.+)[.:/](quota|limit)")
@@ -50,6 +57,7 @@ def add_replay_flags(command: argparse.ArgumentParser) -> None:
         help="play them again with these changes, side by side: flags without their dashes, such as nodes=+8, "
         "scoring=kube, quota=team-a=64 or no-evict, and files that add or replace objects (may be repeated)",
     )
+    group.add_argument("--report", metavar="FILE", help="write a page with plots, as HTML (needs the extra [report])")
     group.add_argument("--date-order", choices=("dmy", "mdy"), help="how to read a date such as 03/04/2026")
     group.add_argument("--decimal", choices=("point", "comma"), help="how to read a number such as 1,500")
     add_run_flags(group)
@@ -169,7 +177,7 @@ class _ChangeParser(argparse.ArgumentParser):
                 f"expected a file, or a change such as nodes=+8, scoring=kube or quota=QUEUE=64, got {word!r}{near}"
             )
         elif action.nargs != 0:
-            self.parse_args([f"--{name}={words.pop(0) if words and '=' not in word else value}"], run)
+            self.parse_args([f"--{name}={words.pop(0) if words and not value and '=' not in word else value}"], run)
         elif value.lower() in TRUTH:
             setattr(run, action.dest, TRUTH[value.lower()] == (name in flags))
         else:
@@ -189,6 +197,8 @@ def _name_and_value(word: str) -> tuple[str, str]:
     if found := _OF_QUEUE.fullmatch(key) if value else None:
         return found[1] or found[4], f"{found[2] or found[3]}={value}"
     name = key.lstrip("-").lower().replace("_", "-").removeprefix("dra-")
+    if name in {"no-reservation", "no-reservations"}:
+        name, value = name.removeprefix("no-"), "off"
     return SYNONYMS.get(name, name), value
 
 

@@ -4,6 +4,7 @@ import argparse
 
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features, features_named
 from dra_scheduling.basics.scoring import scoring_named
+from dra_scheduling.basics.times import duration_of
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs, TopologySpreadConstraint
 
@@ -102,6 +103,25 @@ def _names(text: str) -> frozenset[str]:
         msg = "expected a comma list of names"
         raise argparse.ArgumentTypeError(msg)
     return names
+
+
+def add_reservation(command: argparse.ArgumentParser) -> None:
+    """Add `--reservation-seconds`, whose value is None if it is not given."""
+    command.add_argument(
+        "--reservation-seconds",
+        metavar="SECONDS",
+        type=_wait,
+        help="how long a job waits before it reserves room, as DRA_RESERVATION_SECONDS; also 30m or off (default: 900)",
+    )
+
+
+def _wait(text: str) -> float:
+    if text in {"-1", "off", "never", "false"}:
+        return -1.0
+    seconds = duration_of(f"{text}s" if text[-1:].isdigit() else text)
+    if seconds is None or seconds < 0:
+        raise argparse.ArgumentTypeError(f"expected seconds, a duration such as 30m, or off, got {text!r}")
+    return seconds
 
 
 def add_now(command: argparse.ArgumentParser, default: str) -> None:

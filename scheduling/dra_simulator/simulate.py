@@ -156,6 +156,7 @@ def settings_of(world: World, features: Features, profile: str) -> SchedulerSett
         topology_args=world.topology_args,
         gpu=world.gpu,
         eviction=world.eviction,
+        reservation_seconds=world.reservation_seconds,
     )
 
 

@@ -80,6 +80,8 @@ def world_of(loaded: Loaded, arguments: argparse.Namespace) -> World:
     world = msgspec.structs.replace(
         world, topology_args=topology_args_of(arguments), gpu=arguments.gpu, eviction=eviction_of(arguments)
     )
+    if (wait := vars(arguments).get("reservation_seconds")) is not None:
+        world = msgspec.structs.replace(world, reservation_seconds=wait)
     return strictly(world) if is_strict(arguments) else world
 
 

@@ -29,6 +29,7 @@ from dra_scheduling.wire import KubernetesObject
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.identity import with_uid
 from dra_simulator.load import Loaded, Manifest
+from dra_simulator.output import counted
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.replay_flags import AmountChange
 
@@ -95,7 +96,7 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
     there = [name for name in pool if name in kinds]
     more = int(change.applied_to(len(there))) - len(there)
     if -more > len(there):
-        raise _refusal("--nodes", f"expected at most the {len(there)} nodes that there are, got {-more} fewer")
+        raise _refusal("--nodes", f"expected to remove at most {counted(len(there), 'node')}, got {-more}")
     if more <= 0:
         return without_nodes(objects, there[len(there) + more :])
     parts: dict[str, list[KubernetesObject]] = {name: [] for name in like}

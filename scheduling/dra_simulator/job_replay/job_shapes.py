@@ -92,7 +92,8 @@ class JobShapes:
         if found is None:
             leaves = [one for one in tree.objects if not tree.children(one)]
             got = repr(name) if name else f"none, and there is no Queue {DEFAULT_QUEUE}"
-            self._refuse(rows, "queue", f"expected a Queue of the files ({_choices(name, leaves)}), got {got}")
+            message = f"expected a Queue of the files ({_choices(name, leaves)}), got {got}; --no-queues ignores Queues"
+            self._refuse(rows, "queue", message)
         elif (refusal := tree.refusal(found)) is not None:
             self._refuse(rows, "queue", f"expected a queue that takes jobs: {refusal.message}")
         return found or ""

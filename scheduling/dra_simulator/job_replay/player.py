@@ -20,6 +20,7 @@ from dra_scheduling.wire import KubernetesObject
 from dra_simulator.admission import time_after
 from dra_simulator.job_replay.gpu_supply import GpuSupply
 from dra_simulator.job_replay.job_shapes import JobShapes
+from dra_simulator.job_replay.past_usage import PastUsage
 from dra_simulator.job_replay.played_jobs import PlayedJobs
 from dra_simulator.job_replay.replay_options import DEFAULT_OPTIONS, ReplayOptions
 from dra_simulator.job_replay.replay_result import LoopCost, ReplayResult
@@ -91,6 +92,7 @@ class JobReplay:
         self._jobs = PlayedJobs(self._played, self.rows, self.shapes, options)
         self._nodes = SimulatedNodes(self._played, self.scheduler, options.launch_seconds)
         self._meter = UseMeter(self.api, self._jobs, GpuSupply(self.cluster, self.shapes.classes.values()), options)
+        self._usage = PastUsage(self.api)
         self._patience = PATIENCE_SECONDS + 2 * options.launch_seconds
 
     def _scheduler_of(self, settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
@@ -117,16 +119,18 @@ class JobReplay:
         while True:
             jobs.advance()
             nodes.advance()
+            self._usage.advance()
             following = min(played.turn()[0], jobs.next_time(), nodes.next_time())
             if following <= self.time:
                 continue
             played.choices.clear()
             self._meter.sample()
+            self._usage.sample()
             if watch is not None:
                 watch(self)
             if following == inf or (jobs.are_all_waiting and self._is_over(following)):
                 return self._result()
-            self.api.time = following
+            self.api.time = min(following, self._usage.next_time()) if jobs.waiting else following
 
     def _is_over(self, following: float) -> bool:
         return not self._jobs.waiting or following > self._jobs.changed + self._patience

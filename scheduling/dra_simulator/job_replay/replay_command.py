@@ -16,6 +16,7 @@ from dra_simulator.complete import World
 from dra_simulator.escaping import EscapingStream
 from dra_simulator.ignored_input import mention_ignored
 from dra_simulator.job_replay.changed_cluster import overlaid, with_nodes, with_terms, without_nodes, without_workloads
+from dra_simulator.job_replay.html_page import require_page, write_page
 from dra_simulator.job_replay.player import JobReplay
 from dra_simulator.job_replay.progress_bar import progress_bar
 from dra_simulator.job_replay.replay_json import replay_json
@@ -37,6 +38,8 @@ def print_replay(loaded: Loaded, arguments: argparse.Namespace) -> bool:
 
     Raises `UnusableInputError` before anything is played, if any input of any run cannot be used.
     """
+    if arguments.report is not None:
+        require_page(arguments.report)
     table = read_job_table(
         arguments.jobs, date_order=arguments.date_order or "", decimal=arguments.decimal or "", gpu=arguments.gpu
     )
@@ -51,7 +54,10 @@ def print_replay(loaded: Loaded, arguments: argparse.Namespace) -> bool:
         runs.append(
             (name, _played(replay, f"{name} ({len(runs) + 1}/{len(arguments.runs)})" if arguments.compare else ""))
         )
-    emit(replay_json(runs), replay_blocks(runs), arguments.output, sys.stdout)
+    blocks = replay_blocks(runs)
+    emit(replay_json(runs), blocks, arguments.output, sys.stdout)
+    if arguments.report is not None:
+        write_page(arguments.report, table, runs, blocks)
     return any(result.unfinished for _, result in runs)
 
 
@@ -87,9 +93,10 @@ def _replay(loaded: Loaded, table: JobTable, run: argparse.Namespace, name: str,
 
 
 def _objects(world: World, run: argparse.Namespace) -> list[KubernetesObject]:
-    objects = without_nodes(world.objects, run.without_node)
+    objects = list(world.objects)
     for change in run.nodes:
         objects = with_nodes(objects, change)
+    objects = without_nodes(objects, run.without_node)
     for field in ("quota", "limit"):
         for change in getattr(run, field):
             objects = with_terms(objects, field, change)

@@ -1,0 +1,212 @@
+"""`dra simulate --jobs` as people call it: comparisons, mistakes, and what is shown."""
+
+import io
+import json
+from itertools import count
+from pathlib import Path
+
+import pytest
+
+from dra_cases.command import as_list, dra
+from dra_cases.replays import gpu_class, gpu_node, machine, nodes, runs, table, team
+from dra_simulator.complete import complete
+from dra_simulator.job_replay.player import play
+from dra_simulator.job_replay.progress_bar import progress_bar
+from dra_simulator.job_tables.rows import JobRow
+from dra_simulator.load import load
+
+JOBS = table("a,0,3600,8,a", "b,600,3600,8,b", more="queue")
+CLUSTER = nodes(1, team("a", 0), team("b", 8))
+SERVER = {
+    "apiVersion": "v1",
+    "kind": "Pod",
+    "metadata": {"name": "server"},
+    "spec": {
+        "nodeName": "n",
+        "containers": [{"name": "c", "image": "i", "resources": {"limits": {"nvidia.com/gpu": 4}}}],
+    },
+    "status": {"phase": "Running"},
+}
+
+
+@pytest.fixture(autouse=True)
+def _files(write):
+    write("jobs.csv", JOBS)
+    write("cluster.json", as_list(CLUSTER))
+    write("two more.json", as_list([*gpu_node("x"), *gpu_node("y")]))
+    write("quotas.json", as_list([team("a", 8), team("b", 0)]))
+
+
+def simulate(*flags, jobs="jobs.csv"):
+    return dra("simulate", "cluster.json", "--jobs", jobs, *flags)
+
+
+@pytest.mark.parametrize(
+    "change",
+    ["nodes=+2", "nodes+=2", "nodes=3", "+2 nodes", "2 more nodes", "--nodes +2", "nodes=+2:n0", "two more.json"],
+)
+def test_more_nodes_can_be_asked_for_in_many_ways(change):
+    before, after = runs("jobs.csv", CLUSTER, "--compare", change)
+
+    assert [(one["name"], one["nodes"]["mostGPUs"], len(one["evictions"])) for one in (before, after)] == [
+        ("as given", 8, 1),
+        (change, 24, 0),
+    ]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        "no-evict",
+        "evict=off",
+        "DRA_EVICTION=off",
+        "scoring=kube,ImageLocality=0,no-evict",
+        "--scoring kube --no-evict",
+        "no-queues",
+        "quota=a=8",
+        "quota.a=+8, reservation=off",
+        "a.quota=8",
+        "quotas.json",
+    ],
+)
+def test_settings_and_quotas_are_compared(change):
+    assert [run["jobs"]["b"]["start"] for run in runs("jobs.csv", CLUSTER, f"--compare={change}")] == [630, 3600]
+
+
+def test_each_comparison_starts_from_the_command_line():
+    flags = ("--nodes", "3", "--no-evict", "--compare", "nodes=-2", "--compare", "2 fewer nodes evict=on")
+
+    found = runs("jobs.csv", CLUSTER, *flags, "--compare", "without-node=n0", "--compare", "limit=b=4")
+
+    assert [run["jobs"]["b"]["start"] for run in found] == [600, 3600, 630, 600, None]
+    assert [run["nodes"]["most"] for run in found] == [3, 1, 1, 2, 3]
+
+
+def test_added_nodes_are_like_the_commonest_ones_or_of_an_instance_type():
+    cluster = [*nodes(2), *gpu_node("a", 2), *gpu_node("cpu", 0), machine("huge", 16, 50)]
+    changes = ("nodes=+1", "nodes=+1:a", "nodes=+1:huge", "nodes=1")
+
+    found = runs("jobs.csv", cluster, "--node-price", "1", *(f"--compare={one}" for one in changes))
+
+    assert [run["nodes"]["mostGPUs"] for run in found] == [18, 26, 20, 34, 2]
+    assert found[3]["nodes"]["cost"] == pytest.approx((4 + 50) * 4200 / 3600)
+
+
+def test_the_pods_of_the_files_run_on_only_if_asked_to(write):
+    cluster, jobs = [*gpu_node("n", driver="nvidia.com/gpu"), SERVER], write("two.csv", table("a,0,60,4", "b,0,60,4"))
+
+    found = runs(jobs, cluster, "--compare", "keep-pods")
+
+    assert [(run["seconds"], run["use"]["overall"]) for run in found] == [(60, 1), (120, 1)]
+    assert "without the 1 running pod" in dra("simulate", "-", "--jobs", jobs, text=as_list(cluster)).err
+
+
+def test_a_table_may_have_its_own_names_for_classes(write):
+    cluster = [*nodes(1), gpu_class("gpu.amd.com"), *gpu_node("amd", 4, "gpu.amd.com")]
+    jobs = write("kinds.csv", table("a,0,60,4,MI300", "b,0,60,4,MI300", "c,0,60,8,", more="device_class"))
+
+    (run,) = runs(jobs, cluster, "--device-class", "mi300=gpu.amd.com", "--device-class", "gpu.nvidia.com")
+
+    assert [job["start"] for job in run["jobs"].values()] == [0, 60, 0]
+
+
+def test_gpus_that_no_quota_counts_are_pointed_out():
+    cluster = [gpu_class("tpu.example.com"), *gpu_node("n", driver="tpu.example.com"), team("a", 0), team("b", 8)]
+
+    assert "add --gpu tpu.example.com" in dra("simulate", "-", "--jobs", "jobs.csv", text=as_list(cluster)).err
+
+
+@pytest.mark.parametrize(
+    ("flags", "message"),
+    [
+        (("--compare", "node=many"), "--compare 'node=many': --nodes: expected a number of nodes"),
+        (("--compare", "scorin=kube"), "did you mean scoring?"),
+        (("--compare", "missing.yaml"), "expected a file, or a change such as nodes=+8"),
+        (("--compare", " "), "expected a change"),
+        (("--compare", "evict=maybe"), "expected evict=on or evict=off"),
+        (("--compare", "nodes=-2"), "expected to remove at most 1 node, got 2"),
+        (("--compare", "nodes=0"), "expected Nodes or NodePools in the other files, to run the jobs on (in the run"),
+        (("--compare", "quota=c=1"), "--quota: expected a Queue of the files (a, b), got 'c'"),
+        (("--quota", "a=-1"), "expected at least 0 GPUs for queue a"),
+        (("--nodes", "+1:h100"), "got 'h100'"),
+        (("--device-class", "gpu.nvida.com"), "(gpu.nvidia.com), got 'gpu.nvida.com'"),
+        (("--checkpoint", "10"), "expected a duration"),
+        (("--explain", "a"), "--explain is about the pods of files, and does not go with --jobs"),
+        (("--for", "0s"), "--for is about the pods of files"),
+        (("--report", "nowhere/page.html"), "expected a file that can be written"),
+    ],
+)
+def test_a_mistake_in_the_flags_is_named_before_anything_runs(flags, message):
+    ended = simulate(*flags)
+
+    assert (ended.code, ended.out) == (2, "")
+    assert message in ended.err
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        (("cluster.json", "--compare", "nodes=+8"), "--compare needs a table of jobs"),
+        (("cluster.json", "--checkpoint", "never"), "--checkpoint needs a table of jobs"),
+        (("--jobs", "jobs.csv"), "expected the nodes to run the jobs on"),
+        (("-", "--jobs", "-"), "standard input can be read once"),
+        (("quotas.json", "--jobs", "jobs.csv"), "expected Nodes or NodePools"),
+        (("two more.json", "--jobs", "jobs.csv"), "are DeviceClasses and ResourceSlices missing?"),
+    ],
+)
+def test_what_is_missing_is_named(words, message):
+    ended = dra("simulate", *words)
+
+    assert (ended.code, ended.out) == (2, "")
+    assert message in ended.err
+
+
+def test_unknown_queues_and_classes_are_named_by_line(write):
+    rows = ("a,0,60,1,a,", "b,1,60,1,c,", "c,2,60,1,c,", "d,3,60,1,,", "e,4,60,1,b,a100")
+
+    ended = simulate(jobs=write("wrong.csv", table(*rows, more="queue,device_class")))
+
+    unknown, missing, of_class = ended.problems
+    assert unknown.startswith(
+        "wrong.csv: line 3 (and 1 more job): queue: expected a Queue of the files (a, b), got 'c'"
+    )
+    assert missing.startswith("wrong.csv: line 5: queue: expected a Queue of the files (a, b), got none")
+    assert of_class.startswith("wrong.csv: line 6: device class: ")
+    assert of_class.endswith("(gpu.nvidia.com), got 'a100': say which one it is with --device-class a100=CLASS")
+
+
+def test_the_table_has_a_column_for_each_run_and_the_jobs_that_never_start(write):
+    jobs = write("huge.csv", JOBS + "\x1b[31mhuge,700,60,16,b\nhuge-2,800,60,16,b\n")
+
+    ended = simulate("--compare", "nodes=+1", "-o", "table", "--fail-on-pending", jobs=jobs)
+
+    lines = [" ".join(line.split()) for line in ended.out.splitlines()]
+    assert ended.code == 1
+    assert lines[:2] == ["FIGURE as given nodes=+1", "jobs finished 2 of 4 4 of 4"]
+    assert lines[-1].startswith(r"\x1b[31mhuge (+1) line 4 b 16 PodGroup \x1b[31mhuge does not fit")
+
+
+def test_the_same_input_gives_the_same_json_and_a_page():
+    first = simulate()
+
+    assert simulate("--report", "page.html") == first
+    assert json.loads(first.out)["kind"] == "JobReplay"
+    assert "<svg" in Path("page.html").read_text()
+
+
+class Terminal(io.StringIO):
+    def isatty(self):
+        return True
+
+
+@pytest.mark.parametrize(
+    ("stream", "seconds", "is_drawn"), [(Terminal, 1, True), (Terminal, 0, False), (io.StringIO, 1, False)]
+)
+def test_a_progress_bar_shows_on_a_terminal_once_a_run_takes_long(monkeypatch, stream, seconds, is_drawn):
+    monkeypatch.setenv("TERM", "xterm")
+    rows, shown = [JobRow(name="a", submit=0, duration=60, gpus=8, queue="a")] * 2, stream()
+
+    with progress_bar("[red]", shown, count(0, seconds).__next__) as watch:
+        play(rows, complete(load(["cluster.json"])).objects, watch=watch)
+
+    assert all(one in shown.getvalue() for one in ("[red]", "1/2")) if is_drawn else not shown.getvalue()
