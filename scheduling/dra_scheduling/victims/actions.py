@@ -10,8 +10,7 @@ from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.victims.bounds import DemandRooms
-from dra_scheduling.victims.consolidation import Consolidate
+from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.handover import evicting_nominees, victims_staying
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
@@ -182,8 +181,7 @@ def rights_of(occupants: Occupants, preemptor: Preemptor, settings: EvictionSett
         yield SystemPreempt(occupants, preemptor)
         return
     if occupants.cluster.queues:
-        may_move = settings.consolidation and preemptor.job.is_preemptible and not preemptor.is_over_limit
-        if may_move and DemandRooms(occupants, preemptor.demands[0]).has_spare():
+        if settings.consolidation and may_move(occupants, preemptor):
             yield Consolidate(occupants, preemptor)
         yield Reclaim(occupants, preemptor)
     preempt = Preempt(occupants, preemptor)

@@ -1,18 +1,19 @@
 """The right to move pods for a job, which it has only where that gains more work than it loses."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from math import inf
 
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import NodeCounter
 from dra_scheduling.jobs.run_times import last_end
 from dra_scheduling.model.bindrequests import CONSOLIDATE
-from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
+from dra_scheduling.victims.bounds import DemandRooms
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
@@ -24,6 +25,10 @@ GAINED_SECONDS = 3_600.0
 """How much earlier a job is taken to start by a move, unless run times say that it is less."""
 NO_PLACE = "without another place"
 NOT_WORTH = "with more work to lose than a move gains"
+TOO_DEAR = Refusal(
+    reason="NoVictims", message="a move would lose more work than it gains", wake=ClusterEvent.ROOM, found=-1
+)
+STUCK = Refusal(reason="NoVictims", message="too few pods have another place", wake=ClusterEvent.ROOM, found=-1)
 
 
 class Consolidate(Rights):
@@ -33,7 +38,8 @@ class Consolidate(Rights):
     title = "consolidation"
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
-        self._pods = preemptor.pods[: preemptor.count]
+        self._pods, self._demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
+        self._least = _devices(occupants.cluster, self._demand.classes, self._demand.shared)
         super().__init__(occupants, preemptor)
         self.refusal = self._next_victim()
 
@@ -48,7 +54,7 @@ class Consolidate(Rights):
             return "not known to come back"
         if any(entry.resource_claim_name for pod in pods for entry in pod.spec.resource_claims):
             return "tied to a named ResourceClaim"
-        if not all(self._spare.may_take(one, min(self._sizes)) for one in unit.occupants):
+        if not all(self._spare.may_take(one, self._least) for one in unit.occupants):
             return NO_PLACE
         return NOT_WORTH if self._lost((unit,)) >= self._weight * self._seconds else ""
 
@@ -62,9 +68,14 @@ class Consolidate(Rights):
             return {}
         return dict.fromkeys(units, NOT_WORTH)
 
-    def too_dear(self, least: Cost) -> bool:
-        """Whether no set of at least this cost is worth moving."""
-        return any(self._sizes) and least.loss // ON_TIME >= self._weight * self._seconds
+    def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:
+        """Return why a domain is not worth a search: the cheapest move loses too much, or too few pods could move."""
+        if any(self._sizes) and least.loss // ON_TIME >= self._weight * self._seconds:
+            return TOO_DEAR
+        if not (each := self._least):
+            return None
+        slots = sum([min(self._spare.after_moves(node, each), each * len(self._pods)) // each for node in nodes])
+        return STUCK if slots < len(self._pods) else None
 
     def _lost(self, units: Sequence[Unit]) -> int:
         """Return the work that is lost. Unlike in the order of victims, that of an overdue pod counts in full."""
@@ -81,7 +92,11 @@ class Consolidate(Rights):
 
     @cached_property
     def _sizes(self) -> list[int]:
-        return [_devices(self._cluster, pod) for pod in self._pods]
+        """The devices of each pod that has to be placed."""
+        if not self._demand.classes[1:]:
+            return [_devices(self._cluster, self._demand.classes)] * len(self._pods)
+        found = (present_class(self._cluster, pod) for pod in self._pods)
+        return [0 if isinstance(one, Refusal) else _devices(self._cluster, (one,)) for one in found]
 
     @cached_property
     def _spare(self) -> SpareDevices:
@@ -112,12 +127,18 @@ class Consolidate(Rights):
         return "nominated" if standing.state is OccupantState.NOMINATED else 0
 
 
-def _devices(cluster: Cluster, pod: Pod) -> int:
-    """Return how many devices a pending pod takes at least, from DRA or from a device plugin."""
-    found = present_class(cluster, pod)
-    if (
-        isinstance(found, Refusal)
-        or (least := NodeCounter(cluster, (found,), ()).least_need(found.needs.extended)) is None
-    ):
+def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
+    """Whether the job may move pods at all, and what is free on all nodes together would be enough for it."""
+    if not preemptor.job.is_preemptible or preemptor.is_over_limit:
+        return False
+    demand = preemptor.demands[0]
+    least = demand.count * _devices(occupants.cluster, demand.classes, demand.shared)
+    return least <= SpareDevices(occupants).total and DemandRooms(occupants, demand).has_spare()
+
+
+def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int] = ()) -> int:
+    """Return how many devices a pod of any of the classes takes at least, from DRA or from a device plugin."""
+    offered = frozenset[str]().union(*(one.needs.extended for one in classes))
+    if (least := NodeCounter(cluster, classes, shared).least_need(offered)) is None:
         return 0
     return least.devices or sum(amount for name, amount in least.resources.items() if is_extended_name(name))

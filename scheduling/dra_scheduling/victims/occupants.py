@@ -18,7 +18,7 @@ from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.claims import EXACT_COUNT, ResourceClaim
 from dra_scheduling.model.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
@@ -143,6 +143,14 @@ class Occupant:
     def size(self) -> int:
         """The number of its devices, from DRA or from a device plugin."""
         return len(self.devices) or sum(amount for name, amount in self.gain.items() if is_extended_name(name))
+
+    @cached_property
+    def is_size_fixed(self) -> bool:
+        """Whether its replacement needs as many devices of its own, on whichever node."""
+        claims = self.claims
+        requests = (request.exactly for claim in claims for request in claim.spec.devices.requests)
+        is_exact = all(one is not None and one.mode == EXACT_COUNT and not one.admin_access for one in requests)
+        return is_exact and not any(claim.reserving_group for claim in claims)
 
     @cached_property
     def gain(self) -> Mapping[str, int]:

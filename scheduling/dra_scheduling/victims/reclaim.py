@@ -42,13 +42,12 @@ class Reclaim(Rights):
             returning=_being_moved(cluster),
         )
         self._table, self._reclaimer = table, reclaimer
-        self._rights = ReclaimRights(table, reclaimer, frozenset(queues))
+        # Most waiting jobs are above their own share, which takes no look at other queues.
+        self._rights = ReclaimRights(table, reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
-        self._ranks: dict[str, int | str] = {queue: self._queue_protection(queue, demand) for queue in sorted(queues)}
-        payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
-        classes: dict[object, int] = {}
-        for queue in in_victim_order(table, payers, lambda _: NO_AMOUNTS):
-            self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
+        self._ranks: dict[str, int | str] = dict.fromkeys(sorted(queues), self.refusal)
+        if not self.refusal:
+            self._rank_queues()
         super().__init__(occupants, preemptor)
 
     @property
@@ -81,6 +80,15 @@ class Reclaim(Rights):
         return not any(
             tally.take_sparingly(one) for one, _ in self._charges([one for one in units if one.tier != FREE])
         )
+
+    def _rank_queues(self) -> None:
+        table, demand = self._table, self._reclaimer.demand
+        self._demand(demand)
+        self._ranks = {queue: self._queue_protection(queue, demand) for queue in self._ranks}
+        payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
+        classes: dict[object, int] = {}
+        for queue in in_victim_order(table, payers, lambda _: NO_AMOUNTS):
+            self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
 
     def _demand(self, demand: Amounts) -> None:
         self._reclaimer = replace(self._reclaimer, demand=demand)

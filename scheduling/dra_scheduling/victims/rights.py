@@ -1,8 +1,9 @@
 """Whom a job may evict. This is all that preemption, reclaim and consolidation differ in."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import ClassVar
 
+from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
@@ -45,9 +46,9 @@ class Rights:
         """Return the units that may not go together with the others, each with the reason."""
         return {}
 
-    def too_dear(self, least: Cost) -> bool:  # noqa: ARG002 - by default a right holds at any cost
-        """Whether no victims may go that cost so much or more."""
-        return False
+    def rules_out(self, nodes: Collection[str], least: Cost) -> Refusal | None:  # noqa: ARG002 - by default nothing
+        """Return why a domain is not worth a search, where victims cost at least so much."""
+        return None
 
     def for_placed(self, pods: Sequence[Pod]) -> "Rights":  # noqa: ARG002 - by default the job's size does not count
         """Return the rights of the job if exactly these of its pods are placed."""

@@ -4,7 +4,7 @@ from math import inf
 
 from dra_scheduling.devices.free_devices import NO_PROFILE
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.model.claims import EXACT_COUNT
+from dra_scheduling.gangs.node_counts import DEVICES
 from dra_scheduling.victims.occupants import Occupant, Occupants
 
 
@@ -17,10 +17,16 @@ class SpareDevices:
         for node in occupants.on.keys() - self._on.keys():
             self._on[node] = self._count(node)
         self._most = max(self._on.values(), default=0)
+        self.total = sum(self._on.values())
 
     def may_take(self, one: Occupant, displaced_by: int) -> bool:
         """Whether there may be devices for the pod's replacement, once a pod with so many has taken its place."""
-        return one.size <= self._most or self._on[one.node] >= displaced_by or not _needs_as_many(one)
+        return one.size <= self._most or self._on[one.node] >= displaced_by or not one.is_size_fixed
+
+    def after_moves(self, node: str, displaced_by: int) -> float:
+        """Return the most devices that the node has once every pod is gone that `may_take` allows to."""
+        pods = (one for one in self._occupants.on[node] if not one.is_leaving)
+        return self._on[node] + sum([_freed(one) for one in pods if self.may_take(one, displaced_by)])
 
     def _count(self, node: str) -> float:
         cluster = self._occupants.cluster
@@ -31,13 +37,9 @@ class SpareDevices:
         return (
             sum(pool.free_devices(cluster.ledger).free.bit_count() for pool in pools)
             + sum(max(amount, 0) for name, amount in state.free.items() if is_extended_name(name))
-            + sum(one.size for one in self._occupants.on[node] if one.is_leaving)
+            + sum(_freed(one) for one in self._occupants.on[node] if one.is_leaving)
         )
 
 
-def _needs_as_many(one: Occupant) -> bool:
-    """Whether the pod's replacement needs as many devices of its own, on whichever node."""
-    claims = one.claims
-    requests = (request.exactly for claim in claims for request in claim.spec.devices.requests)
-    is_exact = all(each is not None and each.mode == EXACT_COUNT and not each.admin_access for each in requests)
-    return is_exact and not any(claim.reserving_group for claim in claims)
+def _freed(one: Occupant) -> int:
+    return sum([amount for name, amount in one.gain.items() if name == DEVICES or is_extended_name(name)])

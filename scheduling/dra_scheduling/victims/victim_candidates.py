@@ -20,9 +20,6 @@ LIMIT_VICTIMS = 32
 COUNT_STEPS = 5
 """What it costs to count one node."""
 CLOSED = Refusal(reason="NoVictims", message="affinity or spread rules it out", wake=ClusterEvent.DOMAINS, found=-1)
-TOO_DEAR = Refusal(
-    reason="NoVictims", message="a move would lose more work than it gains", wake=ClusterEvent.ROOM, found=-1
-)
 Domain = Collection[str]
 
 
@@ -31,7 +28,7 @@ class Candidates:
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights) -> None:
         self._occupants, self._cluster = occupants, occupants.cluster
-        self._preemptor, self._tiers, self._too_dear = preemptor, rights.tiers, rights.too_dear
+        self._preemptor, self._tiers, self._rights = preemptor, rights.tiers, rights
         self.refused: list[tuple[Domain, Refusal]] = []
         """The domains that have been ruled out."""
         self.is_complete = True
@@ -54,10 +51,7 @@ class Candidates:
                 else:
                     yield least, (node,)
             return
-        found = [(self._least_cost(nodes), nodes) for nodes in self._preemptor.domains]
-        found = [
-            (TOO_DEAR if isinstance(cost, Cost) and self._too_dear(cost) else cost, nodes) for cost, nodes in found
-        ]
+        found = [(self._of_domain(nodes), nodes) for nodes in self._preemptor.domains]
         self.refused += [(nodes, cost) for cost, nodes in found if isinstance(cost, Refusal)]
         yield from sorted([(cost, nodes) for cost, nodes in found if isinstance(cost, Cost)], key=lambda one: one[0])
 
@@ -93,8 +87,8 @@ class Candidates:
         self.steps += len(heap) if self._first_remote else 0
         while heap:
             cost, node = heapq.heappop(heap)
-            if self._too_dear(cost):
-                self.refused.append(((node,), TOO_DEAR))
+            if refusal := self._rights.rules_out((node,), cost):
+                self.refused.append(((node,), refusal))
                 continue
             if node not in counted or counted[node][1] != occupants.now:
                 counted[node] = self._least_cost((node,)), occupants.now
@@ -111,6 +105,10 @@ class Candidates:
             return False
         self.steps += COUNT_STEPS
         return not any(term.selects(one.pod) for unit in self.units((node,)) for one in unit.occupants)
+
+    def _of_domain(self, nodes: Domain) -> Cost | Refusal:
+        least = self._rights.rules_out(nodes, Cost()) or self._least_cost(nodes)
+        return (self._rights.rules_out(nodes, least) or least) if isinstance(least, Cost) else least
 
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
         self.steps += COUNT_STEPS * len(nodes)
