@@ -26,13 +26,15 @@ MOST_SELECTIONS = 24
 """Only the commonest selectors are put to the devices of all nodes."""
 MOST_COST = 2_000
 """Nor are those whose estimated cost is higher: no deadline guards this, as it would make the result depend on time."""
-MOST_PRESSURE = 2 * ONE
+LEAST_PRESSURE, MOST_PRESSURE = ONE // 20, 2 * ONE
 SPREAD_PART = 4
 """The mean is lowered by a quarter of the mean deviation: what is too little for most pods still serves the frugal."""
 PLENTY = 4
 """Devices of which the empty nodes could serve under a quarter, such as virtual functions, are never stranded."""
 SCATTERED_PART = 16
 """Unused nodes are spared once over a sixteenth of the free devices is on others. Sooner, that would strand more."""
+LARGE_PART = 10
+"""Nor are they spared for pods with several devices that make up less than a tenth of the demand."""
 
 Expressions = tuple[str, ...]
 _encoder = msgspec.json.Encoder(enc_hook=str)
@@ -150,7 +152,8 @@ def _sought(
     for expressions, pools in own.items():
         if demand[expressions] and len(pools) < everywhere:
             pressure = ONE * demand[expressions] * supply.total(driver) // (asked * sum(pools.values()))
-            yield SoughtDevices(expressions=expressions, pressure=min(pressure, MOST_PRESSURE))
+            if pressure >= LEAST_PRESSURE:
+                yield SoughtDevices(expressions=expressions, pressure=min(pressure, MOST_PRESSURE))
 
 
 def _use(
@@ -161,9 +164,9 @@ def _use(
     served = sum((room[0] - use.stranded(*room)) * count for room, count in supply.nodes[source].items())
     if served * PLENTY < supply.total(source):
         return UsualNeed(source=source, sought=sought)
-    if supply.scattered[source] * SCATTERED_PART <= supply.scattered[source] + supply.unused[source]:
+    sizes, asked, scattered = Counter(size for size in devices if size > ONE), sum(devices), supply.scattered[source]
+    if scattered * SCATTERED_PART <= scattered + supply.unused[source] or sum(sizes.elements()) * LARGE_PART < asked:
         return use
-    sizes, asked = Counter(size for size in devices if size > ONE), sum(devices)
     return replace(use, large=tuple((size, ONE * size * count // asked) for size, count in sorted(sizes.items())))
 
 

@@ -25,7 +25,7 @@ from dra_scheduling.model.pods import Pod
 SAMPLE = 1024
 """Of more pods, so many are read, chosen by a hash of their names."""
 NOTICEABLE_PART = 10
-NOTICEABLE_PRESSURE = 250
+NOTICEABLE_PRESSURE = ONE // 2
 NEW_SUPPLY = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES
 K = TypeVar("K")
 

@@ -5,35 +5,48 @@ counter of which it draws most.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from functools import lru_cache
 
 from dra_scheduling.devices.bits import members
-from dra_scheduling.devices.consumable_capacity import room
+from dra_scheduling.devices.cel_views import marks
+from dra_scheduling.devices.device_sizes import Sizes, whole_rooms
 from dra_scheduling.devices.free_devices import FreeDevices
 from dra_scheduling.devices.ledger import CounterKey
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.devices.selections import DeviceCriteria, selection, wish
+from dra_scheduling.devices.selections import DeviceCriteria, Selection, selection, wish
+from kube_cel.reads import Read
 
 ONE = 1000
 """A whole device."""
+KEPT_MATCHES = 64
 
 
 class PoolShares:
     """Measures the usable devices of a pool that only this node reaches; valid for one `version` of the pool."""
 
-    __slots__ = ("_capacities", "_cards", "_free", "_seen", "_sizes", "_whole", "own", "pool", "total", "version")
+    __slots__ = (
+        "_capacities",
+        "_cards",
+        "_free",
+        "_matches",
+        "_seen",
+        "_sizes",
+        "_whole",
+        "own",
+        "pool",
+        "total",
+        "version",
+    )
 
     def __init__(self, pool: PoolOnNode) -> None:
         self.pool, self.version = pool, pool.pool.version
-        self.own = pool.pinned & pool.verdict(wish(selection(()))).usable if pool.pool.problem is None else 0
-        self._capacities: dict[int, dict[str, int]] = {}
-        for number in members(self.own & pool.shareable):
-            capacities = room(pool.device(number), pool.key.driver, {})
-            self._capacities[number] = {name: total for name, total in capacities.items() if total > 0}
-            if not self._capacities[number]:
-                # Any number of pods can share it, so it is never used up.
-                self.own ^= 1 << number
+        own = pool.pinned & pool.verdict(wish(selection(()))).usable if pool.pool.problem is None else 0
+        self._capacities, measured = _capacities_of(pool.sizes, own & pool.shareable) if pool.shareable else ({}, 0)
+        # A shareable device without capacities serves any number of pods, so it is never used up.
+        self.own = own & ~pool.shareable | measured
+        self._matches: dict[frozenset[Read], dict[DeviceCriteria, int]] = {}
         charges = {number: charge_of(pool.device(number)) for number in members(self.own & pool.profile.consumers)}
         self._sizes = {number: sum(self._by_card(charge, max)) for number, charge in charges.items()}
         self._cards = {name for charge in charges.values() for (name, _), _ in charge}
@@ -57,7 +70,25 @@ class PoolShares:
         return self._free
 
     def matching(self, criteria: DeviceCriteria) -> int:
-        """Return how much of the total the criteria select."""
+        """Return how much of the total some selectors match. Of pools that look the same to them, one is asked."""
+        reads = _reads_of(criteria.selection)
+        if reads is None:
+            return self._matching(criteria)
+        known = self._matches.get(reads)
+        if known is None:
+            if len(self._matches) >= KEPT_MATCHES:
+                self._matches.clear()
+            driver, devices = self.pool.key.driver, map(self.pool.device, members(self.own))
+            look = driver, self.own, self.total, *self._sizes.items(), *map(marks(driver, reads), devices)
+            known = self._matches[reads] = _matches_of(look)
+        found = known.get(criteria)
+        if found is None:
+            if len(known) >= KEPT_MATCHES:
+                known.clear()
+            found = known[criteria] = self._matching(criteria)
+        return found
+
+    def _matching(self, criteria: DeviceCriteria) -> int:
         mask = self.pool.verdict(criteria).usable & self.own
         if mask == self.own:
             return self.total
@@ -82,3 +113,26 @@ class PoolShares:
             if totals.get(key, 0) > 0:
                 shares[key[0]].append(max(amount, 0) * ONE // totals[key])
         return map(pick, shares.values())
+
+
+@lru_cache(maxsize=4096)
+def _capacities_of(sizes: Sizes, among: int) -> tuple[dict[int, dict[str, int]], int]:
+    """Return the capacities above 0 of these devices by bit number, and the devices that have any."""
+    rooms = (
+        (number, {name: one for name, one in room.items() if one > 0}) for number, room in whole_rooms(sizes, among)
+    )
+    found = {number: room for number, room in rooms if room}
+    return found, sum(1 << number for number in found)
+
+
+@lru_cache(maxsize=4096)
+def _reads_of(selected: Selection) -> frozenset[Read] | None:
+    """Return all that the selectors read of a device, None where that depends on the device."""
+    reads = [program.reads for program in selected.programs]
+    return None if None in reads else frozenset[Read]().union(*filter(None, reads))
+
+
+@lru_cache(maxsize=4096)
+def _matches_of(look: Hashable) -> dict[DeviceCriteria, int]:  # noqa: ARG001  the cache keeps one for each
+    """Return the answers that pools of one look share."""
+    return {}
