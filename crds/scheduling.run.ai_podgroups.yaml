@@ -26,6 +26,8 @@ spec:
         - {name: Min-Members, type: integer, jsonPath: .spec.minMember}
         - {name: Min-Subgroups, type: integer, jsonPath: .spec.minSubGroup}
         - {name: Status, type: string, jsonPath: '.status.conditions[?(@.type=="Scheduled")].reason'}
+        - {name: Position, type: integer, jsonPath: .status.line.position}
+        - {name: Expected-Start, type: string, jsonPath: .status.line.expectedStart}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
         - {name: Priority-Class, type: string, jsonPath: .spec.priorityClassName, priority: 1}
         - {name: Message, type: string, jsonPath: '.status.conditions[?(@.type=="Scheduled")].message', priority: 1}
@@ -124,7 +126,7 @@ spec:
               type: object
               properties:
                 conditions:
-                  description: Scheduled, and Stale while the group or a subgroup runs below its minimum.
+                  description: Scheduled, InLine while it waits, and Stale while the group or a subgroup runs below its minimum.
                   type: array
                   items:
                     type: object
@@ -156,6 +158,21 @@ spec:
                             reason: {type: string}
                             message: {type: string}
                             details: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                line:
+                  description: Its place while it waits. Small changes are not written.
+                  type: object
+                  properties:
+                    position:
+                      description: Counts from 1 in its queue, or in the cluster if that has no Queues.
+                      type: integer
+                    expectedStart:
+                      description: When it starts if no job arrives, and all use up their run times. Omitted if unknown.
+                      type: string
+                      format: date-time
+                    reservedNodes:
+                      description: The nodes on which it has reserved room.
+                      type: array
+                      items: {type: string}
                 resourcesStatus:
                   description: The group's part of its queue's figures.
                   type: object

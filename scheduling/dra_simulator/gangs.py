@@ -1,17 +1,17 @@
-"""`dra gangs`: lists the groups of a cluster or of files with what each waits for, and changes nothing."""
+"""`dra gangs`: lists the groups and the other waiting jobs of a cluster or of files, and changes nothing."""
 
 import argparse
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from typing import Any
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.group_reports import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, group_report
+from dra_scheduling.cycle.waiting_line import WaitingJob
 from dra_scheduling.jobs.job import Job, JobKey, MemberGroup
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
-from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import PodGroup, PriorityClass
@@ -21,12 +21,13 @@ from dra_simulator.explain.workload_pods import WorkloadIndex
 from dra_simulator.ignored_input import other_schedulers
 from dra_simulator.kind_words import Named
 from dra_simulator.launch.nodeclaim_progress import age_text
+from dra_simulator.line_columns import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
 from dra_simulator.listings import Listing, run_listing
 from dra_simulator.output import Block, Table
 from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_simulator.queues import first_of
 from dra_simulator.snapshots import ReadScope, Snapshot
-from dra_simulator.waiting_line import waiting_line
-from dra_simulator.written_state import written_state
+from dra_simulator.written_state import written_reason, written_state
 
 DONE = 0
 SHOWN = 5
@@ -42,34 +43,79 @@ def run_gangs(arguments: argparse.Namespace) -> int:
 
 def _listing(snapshot: Snapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
-    line, named = {} if snapshot.is_partial else waiting_line(cluster), Named(arguments.name)
-    known, items, jobs = [], {}, {job.key: job for job in cluster.jobs}
-    is_selected = _selection(snapshot)
-    for one in gang_records(cluster, {}):
-        key = JobKey(one["namespace"], one["name"], one["kind"])
-        metadata = cluster.jobs.groups[key].metadata if key in cluster.jobs.groups else ObjectMeta()
+    line, named = places_of(snapshot), Named(arguments.name)
+    groups = {JobKey(one["namespace"], one["name"], one["kind"]): one for one in gang_records(cluster, {})}
+    others = dict(_other_jobs(cluster, line.jobs, groups))
+    known, items, is_selected = [], {}, _selection(snapshot)
+    for key, one in (groups | others).items():
         if arguments.namespace in {None, key.namespace} and is_selected(key):
             known.append(key.name)
             kind, _, owner = one["owner"].partition("/")
             if named.fits(key.kind, key.namespace, key.name) or named.fits(kind, key.namespace, owner):
-                position = line[key].position if key in line else None
-                items[str(key)] = one | {"created": metadata.creation_timestamp, "position": position}
-                if snapshot.is_partial and key in cluster.jobs.groups:
-                    items[str(key)] |= _as_written(snapshot, jobs[key], one["status"])
+                items[str(key)] = _completed(snapshot, key, one) | place_fields(line.places.get(key))
     if arguments.name and not items:
         message = f"expected a group or its owner: {in_short(known, SHOWN) or 'there is none'}"
         raise UnusableInputError(InputProblem("gangs", f"PodGroup {arguments.name}", "-", message))
 
     def blocks_of(names: Sequence[str]) -> list[Block]:
-        records = [items[name] for name in names]
-        groups, reasons = _tables(records)
-        rows = tuple((*row, *_more_cells(one, snapshot.now)) for row, one in zip(groups.rows, records, strict=True))
-        groups = Table(headers=(*HEADERS, "POSITION", "AGE", "OWNER", "NODES"), rows=rows, wide=2)
-        return [groups, reasons, *map(_subgroup_table, records if arguments.name else ())]
+        records = [items[name] for name in names if "firstPod" not in items[name]]
+        waiting = [items[name] for name in names if "firstPod" in items[name]]
+        subgroups = map(_subgroup_table, records if arguments.name else ())
+        return [*_gang_tables(records, snapshot.now), *subgroups, *_other_blocks(waiting, snapshot)]
 
-    hints = [UNDECIDED] if any(one["status"] == PENDING for one in items.values()) else []
-    nothing = "none" if cluster.jobs.groups else "No PodGroups: every pod is scheduled alone."
+    hints = [UNDECIDED] if any(one["status"] == PENDING and "firstPod" not in one for one in items.values()) else []
+    nothing = "none" if cluster.jobs.groups or others else "No PodGroups: every pod is scheduled alone."
     return Listing(items, blocks_of, [*hints, *other_schedulers(cluster)], [nothing])
+
+
+def _other_jobs(
+    cluster: Cluster, line: Mapping[JobKey, WaitingJob], groups: Container[JobKey]
+) -> Iterator[tuple[JobKey, GangRecord]]:
+    """Yield the waiting jobs that have no PodGroup: lone pods, and pods that only share an owner."""
+    for key, one in line.items():
+        member, why = cluster.jobs.membership(one.pods[0]), written_reason(one.pods)
+        if member is None or member.job not in groups:
+            owner = member.owner if member else one.pods[0].metadata.controller
+            state = Condition(SCHEDULED, "False", *((why.reason, why.message) if why else (PENDING, "no decision yet")))
+            more = {"pending": len(one.pods), "created": one.since, "firstPod": first_of(one.pods)}
+            more["owner"] = f"{owner.kind}/{owner.name}" if owner and owner.name else ""
+            yield key, _record(key, one.job, state) | {"placed": len(cluster.jobs.places(one.job))} | more
+
+
+def _completed(snapshot: Snapshot, key: JobKey, record: GangRecord) -> GangRecord:
+    jobs = snapshot.cluster.jobs
+    if key not in jobs.groups:
+        return {"created": ""} | record
+    job = jobs.get(key)
+    written = _as_written(snapshot, job, record["status"]) if snapshot.is_partial and job else {}
+    return record | {"created": jobs.groups[key].metadata.creation_timestamp} | written
+
+
+def _gang_tables(records: Sequence[GangRecord], now: str) -> tuple[Table, Table]:
+    groups, reasons = _tables(records)
+    headers, places = place_columns(records, now)
+    rows = (
+        (*row, *place, *_more_cells(one, now)) for row, place, one in zip(groups.rows, places, records, strict=True)
+    )
+    return Table(headers=(*HEADERS, *headers, "AGE", "OWNER", "NODES"), rows=tuple(rows), wide=2), reasons
+
+
+def _other_blocks(records: Sequence[GangRecord], snapshot: Snapshot) -> list[Block]:
+    """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
+    most, now = None if snapshot.arguments.output == "wide" else SHOWN_IN_LINE, snapshot.now
+    by_queue: dict[str, list[GangRecord]] = {}
+    for one in records:
+        by_queue.setdefault(one["queue"] if snapshot.cluster.queues else "", []).append(one)
+    shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
+    headers, places = place_columns(shown, now)
+    rows = (
+        (one["firstPod"], one["queue"], str(one["priority"]), one["status"], *place, *_more_cells(one, now)[:2])
+        for place, one in zip(places, shown, strict=True)
+    )
+    table = Table(
+        headers=("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER"), rows=tuple(rows), wide=1
+    )
+    return [table, *not_shown(len(records) - len(shown))]
 
 
 def _selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:
@@ -93,10 +139,9 @@ def _as_written(snapshot: Snapshot, job: Job, status: str) -> GangRecord:
     return record | {"status": state.reason, "message": state.message}
 
 
-def _more_cells(record: GangRecord, now: str) -> Iterator[str]:
+def _more_cells(record: GangRecord, now: str) -> tuple[str, ...]:
     nodes = in_short(record["tree"]["nodes"], SHOWN) if record["tree"] else ""
-    cells = str(record["position"] or ""), age_text(record["created"], now), record["owner"], nodes
-    return (cell or "-" for cell in cells)
+    return tuple(cell or "-" for cell in (age_text(record["created"], now), record["owner"], nodes))
 
 
 def gang_records(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> list[GangRecord]:

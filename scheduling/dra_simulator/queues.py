@@ -7,7 +7,9 @@ from typing import NamedTuple
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.charges.unlisted_classes import unlisted_classes
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.waiting_line import WaitingJob
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.podgroups import LinePlace
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.queues import Queue
 from dra_scheduling.queues.amounts import GPU, INFINITE, figure
@@ -17,19 +19,17 @@ from dra_scheduling.queues.resource_shares import past_usage
 from dra_simulator.ignored_input import other_schedulers
 from dra_simulator.kind_words import bare_name
 from dra_simulator.launch.nodeclaim_progress import age_text
+from dra_simulator.line_columns import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
 from dra_simulator.listings import Item, Listing, run_listing
-from dra_simulator.output import Block, Table, counted
+from dra_simulator.output import Block, Table
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.snapshots import ReadScope, Snapshot
-from dra_simulator.waiting_line import WaitingJob, waiting_line
 from dra_simulator.written_state import written_figures
 from kube_cel.quantity import NANO_PER_UNIT
 
 DONE = 0
 HEADERS = ("QUEUE", "RESOURCE", "QUOTA", "LIMIT", "WEIGHT", "FAIR SHARE", "CHARGED", "REQUESTED")
-LINE_HEADERS = ("QUEUE", "POSITION", "WAITING", "PRIORITY", "AGE", "JOB")
 SHOWN_JOBS = 3
-SHOWN_IN_LINE = 10
 NO_QUEUES = "No Queues: pods are scheduled by priority and age."
 UNSEEN_QUEUES = "You may not list Queues. An administrator allows it by binding the ClusterRole dra-queue-reader."
 AS_WRITTEN = "Amounts are from the status of the Queues. Only the waiting jobs that you may see are shown."
@@ -58,9 +58,11 @@ def _listing(snapshot: Snapshot) -> Listing:
         # What is left is no tree.
         labels = {name: name for name in labels if name in stored and arguments.selector.matches(stored[name].labels)}
     lines: dict[str, list[WaitingJob]] = {name: [] for name in labels}
-    for one in waiting_line(cluster).values():
+    found = places_of(snapshot)
+    for one in found.jobs.values():
         if one.job.queue in lines and arguments.namespace in {None, one.job.key.namespace}:
-            lines[one.job.queue].append(one._replace(position=0) if snapshot.is_partial else one)
+            lines[one.job.queue].append(one)
+    records = {key: _line_record(one, found.places.get(key), snapshot) for key, one in found.jobs.items()}
     waiting = {name: {one.job.key: one.pods for one in line} for name, line in lines.items()}
     figures = {one.name: one for one in _figures(cluster, labels)} if labels else {}
     statuses = {one.metadata.name: one.status for one in snapshot.of(Queue)} if snapshot.is_partial else {}
@@ -70,7 +72,7 @@ def _listing(snapshot: Snapshot) -> Listing:
         name: {
             **_record(cluster.queues, one, waiting[name]),
             "created": stored[name].creation_timestamp if name in stored else "",
-            "line": list(map(_line_record, lines[name])),
+            "line": [records[each.job.key] for each in lines[name]],
         }
         for name, one in figures.items()
     }
@@ -78,12 +80,11 @@ def _listing(snapshot: Snapshot) -> Listing:
     def blocks_of(names: Sequence[str]) -> list[Block]:
         ages = {name: age_text(str(items[name]["created"]), snapshot.now) or "-" for name in names}
         most = None if arguments.output == "wide" else SHOWN_IN_LINE
-        rows = tuple(_line_row(one, snapshot.now) for name in names for one in lines[name][:most])
-        hidden = sum(len(lines[name]) for name in names) - len(rows)
+        shown = [one for name in names for one in lines[name][:most]]
         return [
             *_blocks(cluster.queues, [figures[name] for name in names], labels, waiting, ages),
-            Table(headers=LINE_HEADERS, rows=rows, wide=1),
-            *([f"{counted(hidden, 'more waiting job')} not shown (use -o wide)"] if hidden else []),
+            _line_table(shown, [records[one.job.key] for one in shown], snapshot.now),
+            *not_shown(sum(len(lines[name]) for name in names) - len(shown)),
         ]
 
     notes = other_schedulers(cluster)
@@ -116,15 +117,19 @@ def _waiting_records(jobs: Jobs) -> list[Item]:
     return [{"job": str(key), "pods": len(pods)} for key, pods in jobs.items()]
 
 
-def _line_record(one: WaitingJob) -> Item:
-    position, priority = (one.position, one.job.priority) if one.position else (None, None)
-    return {"position": position, "job": str(one.job.key), "priority": priority, "since": one.since}
+def _line_record(one: WaitingJob, place: LinePlace | None, snapshot: Snapshot) -> Item:
+    # The PriorityClasses may be hidden from the user.
+    priority = None if snapshot.is_partial else one.job.priority
+    return {**place_fields(place), "job": str(one.job.key), "priority": priority, "since": one.since}
 
 
-def _line_row(one: WaitingJob, now: str) -> tuple[str, ...]:
-    job, age = one.job, age_text(one.since, now) or "-"
-    position, priority = (str(one.position), str(job.priority)) if one.position else ("-", "-")
-    return job.queue, position, first_of(one.pods), priority, age, str(job.key)
+def _line_table(jobs: Sequence[WaitingJob], records: Sequence[Item], now: str) -> Table:
+    (position, *more), places = place_columns(records, now)
+    rows = []
+    for one, record, place in zip(jobs, records, places, strict=True):
+        priority, age = "-" if record["priority"] is None else str(record["priority"]), age_text(one.since, now) or "-"
+        rows.append((one.job.queue, place[0], first_of(one.pods), priority, age, *place[1:], str(one.job.key)))
+    return Table(headers=("QUEUE", position, "WAITING", "PRIORITY", "AGE", *more, "JOB"), rows=tuple(rows), wide=1)
 
 
 def queue_report(

@@ -19,6 +19,7 @@ from dra_cluster.world import OF_CLUSTER, World
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.waiting import wait_until
+from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
@@ -248,6 +249,29 @@ def kubernetes_group(site: World, *claims: Json, **spec: object) -> None:
         site.pod(name, *claims, schedulingGroup={"podGroupName": "g"})
     spec |= {"schedulingPolicy": {"gang": {"minCount": 2}}, "resourceClaims": claims}
     site.create({"apiVersion": group_api(), "kind": "PodGroup", "metadata": {"name": "g"}, "spec": spec})
+
+
+def test_a_waiting_group_has_its_place_in_its_status_until_it_starts(site: World) -> None:
+    site.gpu_node("n", 1)
+    gpu = manifests.from_template("gpu", site.gpu_template(site.gpu_class()))
+    site.create(manifests.pod("first", gpu, activeDeadlineSeconds=7200))
+    wait_bound(site, 1)
+    site.create(pod_group("g", {}) | {"metadata": {"name": "g"}, "spec": {"minMember": 1}})
+    site.create(manifests.pod("second", gpu) | {"metadata": {"name": "second", **member_of("g")}})
+
+    told = condition(site, "NoRoomReserved")
+    line = groups(site)[0]["status"]["line"]
+    assert told["message"] == f"position {line['position']} in line; expected to start by {line['expectedStart']}"
+    assert (
+        7200
+        <= seconds_of(line["expectedStart"]) - seconds_of(site.find_pod("first")["metadata"]["creationTimestamp"])
+        < 9000
+    )
+
+    site.gpu_node("more", 1)
+    condition(site, "Scheduled")
+    status = groups(site)[0]["status"]
+    assert ("line" in status, [one["type"] for one in status["conditions"]]) == (False, ["Scheduled"])
 
 
 def test_a_group_of_kubernetes_waits_for_one_domain(site: World) -> None:

@@ -11,6 +11,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import PodCondition
 from dra_scheduling.cycle.kai_reasons import reason_details, scheduling_condition
+from dra_scheduling.cycle.line_places import IN_LINE, line_condition
 from dra_scheduling.gangs.topology_domains import levels_of
 from dra_scheduling.jobs import staleness
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
@@ -24,6 +25,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
 from dra_scheduling.model.podgroups import (
     GroupResources,
+    LinePlace,
     PodGroupStatus,
     ReasonDetails,
 )
@@ -50,6 +52,8 @@ class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
     details: ReasonDetails | None = None
     disruption: Condition | None = None
     reached: Condition | None = None
+    line: LinePlace | None = None
+    """Of a waiting group; None as long as its place has not been worked out."""
 
     @property
     def is_waiting(self) -> bool:
@@ -165,11 +169,20 @@ def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> P
         conditions = without_condition(conditions, REACHED)
     else:
         conditions = with_condition(conditions, replace(report.reached, last_transition_time=now))
+    conditions = _with_place(conditions, report, now)
     if not report.is_waiting:
         return PodGroupStatus(conditions, (), report.resources)
     why = condition_of(conditions, SCHEDULED) or report.scheduled
     unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions)
-    return PodGroupStatus(conditions, (unschedulable,), report.resources)
+    return PodGroupStatus(conditions, (unschedulable,), report.resources, report.line or before.line)
+
+
+def _with_place(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
+    if not report.is_waiting:
+        return without_condition(conditions, IN_LINE)
+    if report.line is None:
+        return conditions
+    return with_condition(conditions, replace(line_condition(report.line), last_transition_time=now))
 
 
 def kubernetes_conditions(
@@ -183,6 +196,7 @@ def kubernetes_conditions(
         reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": invalid}.get(report.scheduled.reason, UNSCHEDULABLE)
         new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
         conditions = with_condition(conditions, new)
+    conditions = _with_place(conditions, report, now)
     if report.disruption is not None:
         return with_condition(conditions, replace(report.disruption, last_transition_time=now))
     return without_condition(conditions, DISRUPTION_TARGET) if report.scheduled.is_true else conditions

@@ -90,7 +90,7 @@ class OverdueLines:
                 del self.pods[one.uid]
                 continue
             positions = positions or JobPositions(self._cluster)
-            one = replace(one, line=_line_of(self._cluster, pod), turn=positions.turn(pod, one.since))
+            one = replace(one, line=reserving_line(self._cluster, pod), turn=positions.turn(pod, one.since))
             self._set(one)
             is_changed |= self.first(one.line) is one
         return is_changed
@@ -132,7 +132,7 @@ class OverdueLines:
             heap[:] = sorted({each for each in heap if each[1] in self.pods})
 
 
-def _line_of(cluster: Cluster, pod: Pod) -> str:
+def reserving_line(cluster: Cluster, pod: Pod) -> str:
     """Return a name that is equal for the pods of one queue which select the same nodes and devices, however many."""
     claims, spec = filter(None, map(cluster.claims.get, claim_keys(pod).values())), pod.spec
     requests = (request for claim in claims for request in claim.spec.devices.requests)

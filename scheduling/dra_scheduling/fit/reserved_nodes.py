@@ -14,7 +14,7 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
-from dra_scheduling.queues.fair_shares import FairShares
+from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.state.hold_book import HoldBook
 from dra_scheduling.state.node_state import DAEMON_SET
 
@@ -25,6 +25,16 @@ class ShareRank(IntEnum):
     WITHIN_QUOTA = 0
     WITHIN_SHARE = 1
     ABOVE_SHARE = 2
+
+
+def share_rank(table: ShareTable, queue: str, demand: Amounts) -> ShareRank:
+    """Return where a queue would be with this demand added to its charges."""
+    if table.tree.refusal(queue) is not None:
+        return ShareRank.ABOVE_SHARE
+    then = plus(table.charges.staying(queue), demand)
+    bounds = table.deserved(queue), table.entitled(queue)
+    wanted = [name for name, amount in demand.items() if amount]
+    return ShareRank(sum(any(then[name] > bound.get(name, 0) for name in wanted) for bound in bounds))
 
 
 class JobReservation(NamedTuple):
@@ -101,7 +111,7 @@ class ReservedNodes:
         own = self.rank_of(job, pod)
         key = (terms.queue, *terms.demand.items())
         if key not in self._ranks:
-            self._ranks[key] = self._rank(terms.queue, whole_amounts(terms.demand))
+            self._ranks[key] = share_rank(self._shares.current(), terms.queue, whole_amounts(terms.demand))
         return own < self._ranks[key]
 
     def rank_of(self, job: Job, pod: Pod) -> ShareRank:
@@ -111,7 +121,7 @@ class ReservedNodes:
         self.refresh()
         key = job.key if job.is_gang else pod.metadata.uid
         if key not in self._ranks:
-            self._ranks[key] = self._rank(job.queue, self.demand_of(job, pod))
+            self._ranks[key] = share_rank(self._shares.current(), job.queue, self.demand_of(job, pod))
         return self._ranks[key]
 
     def refresh(self) -> None:
@@ -128,15 +138,6 @@ class ReservedNodes:
             return self._charges.demand((pod,))
         alive = (one for one in jobs.members(job) if not (one.is_finished or one.metadata.is_deleting))
         return self._charges.demand([one for one in alive if not placements.is_committed(one.key)][:missing])
-
-    def _rank(self, queue: str, demand: Amounts) -> ShareRank:
-        table = self._shares.current()
-        if table.tree.refusal(queue) is not None:
-            return ShareRank.ABOVE_SHARE
-        then = plus(table.charges.staying(queue), demand)
-        bounds = table.deserved(queue), table.entitled(queue)
-        wanted = [name for name, amount in demand.items() if amount]
-        return ShareRank(sum(any(then[name] > bound.get(name, 0) for name in wanted) for bound in bounds))
 
     def _changed(self, before: Hold | None, now: Hold | None) -> None:
         if before and before.reservation and not self._book.has_kind_for(before.beneficiary, RESERVATION):

@@ -15,7 +15,11 @@ RUN_TIME_ANNOTATION = "dra-scheduler.dev/expected-run-time"
 KAI_RUN_TIME_ANNOTATION = "kai.scheduler/expected-runtime"
 CHECKPOINT_ANNOTATION = "dra-scheduler.dev/last-checkpoint"
 TIME_ANNOTATIONS = (RUN_TIME_ANNOTATION, KAI_RUN_TIME_ANNOTATION, CHECKPOINT_ANNOTATION)
-RELAYED_TIMES = tuple(f"dra-scheduler.dev/workload-{name}" for name in ("run-time", "checkpoint", "deadline"))
+RELAYED_TIMES = (
+    "dra-scheduler.dev/workload-run-time",
+    "dra-scheduler.dev/workload-checkpoint",
+    "dra-scheduler.dev/workload-deadline",
+)
 """On a PodGroup, the terms of a custom workload, which the scheduler does not watch."""
 _KEYS = (*TIME_ANNOTATIONS, *RELAYED_TIMES)
 _DAYS = re.compile(r"([0-9]{1,4})d([0-9].*)?")

@@ -109,12 +109,21 @@ class GroupResources(Value, frozen=True):
     allocated_non_preemptible: dict[str, Quantity] = {}
 
 
+class LinePlace(Value, frozen=True):
+    """Where a job waits: `position` counts from 1 in its queue. `expected_start` is RFC 3339 text, empty if unknown."""
+
+    position: int = 0
+    expected_start: str = ""
+    reserved_nodes: tuple[str, ...] = ()
+
+
 class PodGroupStatus(Value, frozen=True):
     """The state of a group."""
 
     conditions: tuple[Condition, ...] = ()
     scheduling_conditions: tuple[SchedulingCondition, ...] = ()
     resources_status: GroupResources = GroupResources()
+    line: LinePlace | None = None
 
 
 class PodGroup(Value, frozen=True):

@@ -15,6 +15,7 @@ from dra_simulator.eviction_flags import eviction_of
 from dra_simulator.explain.explain_json import explanation_as_json
 from dra_simulator.explain.explain_pod import Explanation, explain, explain_with_supply, state_text
 from dra_simulator.explain.explain_text import explanation_blocks
+from dra_simulator.explain.line_rows import ignored_times, written_line_row
 from dra_simulator.explain.workload_pods import WorkloadIndex
 from dra_simulator.identity import pod_called
 from dra_simulator.kind_words import means
@@ -115,15 +116,18 @@ def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
 
 def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
     if snapshot.is_partial:
-        return _as_written(cluster, pod)
+        return _as_written(snapshot, cluster, pod)
     explanation = explain_with_supply(cluster, pod, snapshot.now, eviction_of(snapshot.arguments))
+    explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod))
     return explanation_as_json(explanation), explanation_blocks(explanation)
 
 
-def _as_written(cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
+def _as_written(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
     """Return what the scheduler wrote on the pod, for a user who may not read what it decided from."""
     is_pending = cluster.is_pending(pod)
     found = Explanation(pod=pod) if is_pending else replace(explain(cluster, pod), volumes=())
+    line = written_line_row(cluster, pod, snapshot.now) if is_pending else None
+    found = replace(found, line=line, ignored=ignored_times(snapshot, cluster, pod))
     written = None if pod.spec.node_name else written_reason([pod])
     condition = None if written is None else {"reason": written.reason, "message": written.message}
     blocks = explanation_blocks(found)

@@ -30,6 +30,8 @@ def explanation_as_json(explanation: Explanation) -> dict[str, object]:
         "supply": None if explanation.supply is None else supply_in_plain_values(explanation.supply),
         **({"newNode": msgspec.to_builtins(explanation.source)} if explanation.source else {}),
         **({"holds": msgspec.to_builtins(explanation.holds)} if explanation.holds else {}),
+        **({"line": msgspec.to_builtins(explanation.line)} if explanation.line else {}),
+        **({"ignored": list(explanation.ignored)} if explanation.ignored else {}),
     }
 
 

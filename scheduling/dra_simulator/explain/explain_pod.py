@@ -25,6 +25,7 @@ from dra_simulator.explain.domain_rows import TermDomains, term_domains
 from dra_simulator.explain.held_devices import HeldDevice, held_by
 from dra_simulator.explain.hold_rows import HoldRow, hold_rows
 from dra_simulator.explain.job_rows import JobExplanation, explain_job
+from dra_simulator.explain.line_rows import LineRow, line_row
 from dra_simulator.explain.node_rows import NodeGroup, NodeView, folded, view_of
 from dra_simulator.explain.node_source import NodeSource, node_source
 from dra_simulator.explain.remedies import POD_REMEDIES
@@ -71,6 +72,8 @@ class Explanation(msgspec.Struct, frozen=True, kw_only=True):
     queues: QueueReport = QueueReport()
     lacks_nodes: bool = False
     source: NodeSource | None = None
+    line: LineRow | None = None
+    ignored: tuple[str, ...] = ()
 
     @property
     def remedies(self) -> list[str]:
@@ -144,6 +147,7 @@ def explain_with_supply(
     pending = filter(cluster.is_pending, cluster.placements.pods.values())
     cluster.gang_nodes.update(node_holds(cluster, pending, {}, seconds_of(now)))
     explanation = _with_job(cluster, pod, eviction, seconds_of(now))
+    explanation = msgspec.structs.replace(explanation, line=line_row(cluster, pod, now))
     inventory = cluster.inventory
     is_settled = (
         bool(explanation.reasons) or any(group.fits for group in explanation.nodes) or not cluster.is_pending(pod)

@@ -29,6 +29,7 @@ def explanation_blocks(explanation: Explanation) -> list[Block]:
 def _verdicts(explanation: Explanation) -> list[Block]:
     title = f"Pod {explanation.pod.key}: {explanation.outcome}"
     job = [] if explanation.job is None else [*job_blocks(explanation.job), *explanation.queues.blocks]
+    job = [*([str(explanation.line)] if explanation.line else []), *explanation.ignored, *job]
     if explanation.reasons:
         lines = [reason.message for reason in explanation.reasons]
         lines += [f"Nodes would be considered if {remedy}" for remedy in explanation.remedies]

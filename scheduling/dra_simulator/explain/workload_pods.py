@@ -52,6 +52,12 @@ class WorkloadIndex:
             left.append(ManifestSubject(job.kind, ObjectKey(job.namespace, job.name)))
         return self._with_owners(left)
 
+    def metadata_around(self, pod: Pod) -> dict[ManifestSubject, ObjectMeta]:
+        """Return the metadata of the pod, and of what is known of all that is `above` it."""
+        return {
+            one: self._metadata[one] for one in (subject_of(pod), *sorted(self.above(pod))) if one in self._metadata
+        }
+
     def named(self, word: str, name: str, namespace: str | None) -> tuple[ManifestSubject, list[Pod]]:
         """Return the workload of this type and name, with its pods. Raises `UnusableInputError`."""
         of_type = sorted(one for one in self._pods if means(word, one.kind))

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from dra_operator.logs import log
 from dra_operator.metrics import WAITING_GANGS
+from dra_operator.roles.scheduler.line_sampler import LineSampler
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import Decisions, PodCondition
 from dra_scheduling.cycle.group_reports import GroupReport, child_reports, group_report
@@ -26,8 +27,13 @@ class GroupSampler:
     """Calls `deliver` with each changed group that has an object; its report is None if it is gone or not ours."""
 
     def __init__(
-        self, cluster: Cluster, deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None]
+        self,
+        cluster: Cluster,
+        deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None],
+        line: LineSampler | None = None,
     ) -> None:
+        """With `line`, the reports on waiting groups have their places."""
+        self._line = line
         self._cluster = cluster
         self._deliver = deliver
         self._due = 0.0
@@ -58,15 +64,29 @@ class GroupSampler:
 
     def run(self, now: float) -> float:
         """Take a sample if one is due, and return when the next one is. No statement may be open."""
-        if self._changed and now >= self._due:
+        if now >= self._next_time():
             self._due = now + SAMPLE_SECONDS
-            changed = sorted(self._changed)
-            self._changed.clear()
             try:
-                self._deliver(self._reports(changed))
+                self._deliver(self._sample(now))
             except Exception as error:  # noqa: BLE001  scheduling goes on without a report
                 _log.error("the state of the groups could not be read", exc_info=error)
-        return self._due if self._changed else math.inf
+        return self._next_time()
+
+    def _next_time(self) -> float:
+        return self._due if self._changed else max(self._due, math.inf if self._line is None else self._line.due)
+
+    def _sample(self, now: float) -> list[tuple[JobKey, GroupReport | None]]:
+        line = self._line
+        changed = sorted(self._changed.union(line.run(now) if line else ()))
+        self._changed.clear()
+        reports = self._reports(changed)
+        if line is None:
+            return reports
+        # The groups below a CompositePodGroup wait as one job.
+        places = {
+            key: line.note(key, now, is_waiting=bool(one and one.is_waiting)) for key, one in reports[: len(changed)]
+        }
+        return [(key, replace(one, line=places[key]) if one and places.get(key) else one) for key, one in reports]
 
     def _reports(self, changed: Sequence[JobKey]) -> list[tuple[JobKey, GroupReport | None]]:
         reports = {key: self._report(key) for key in changed}

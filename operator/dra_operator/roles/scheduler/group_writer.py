@@ -27,6 +27,7 @@ from dra_scheduling.cycle.group_reports import (
     kubernetes_conditions,
     pod_group_status,
 )
+from dra_scheduling.cycle.line_places import RESERVED, UNRESERVED
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.reached_minimums import REACHED
 from dra_scheduling.jobs.staleness import STALE
@@ -49,6 +50,7 @@ REWRITE_SECONDS = 10.0
 WRITERS = 4
 """Several, because the API server takes seconds over one group with thousands of subgroups."""
 EVICTORS = 4
+UNANNOUNCED = frozenset({REACHED, UNRESERVED, *PASSING_REASONS}) - {INCOMPLETE}
 Group = PodGroup | KubernetesGroup
 
 
@@ -147,7 +149,8 @@ class GroupWriter:
         path = resource.object_path(key_of(group), "status")
         if isinstance(group, PodGroup):
             status = pod_group_status(report, group.status, now)
-            if status == group.status:
+            # Older CRDs drop `line`, and the condition InLine says the same.
+            if group.status in (status, replace(status, line=None)):
                 return
             conditions = status.conditions
             await self._api.request("PUT", path, write(replace(group, status=status)))
@@ -165,11 +168,9 @@ class GroupWriter:
         """Record an Event for each new reason. A group that starts without having waited gets none."""
         before = {one.type: one.reason for one in group.status.conditions}
         for one in conditions:
-            if one.reason == before.get(one.type, SCHEDULED) or one.reason in {REACHED, *PASSING_REASONS} - {
-                INCOMPLETE
-            }:
+            if one.reason == before.get(one.type, SCHEDULED) or one.reason in UNANNOUNCED:
                 continue
-            severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated"} else EventType.WARNING
+            severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated", RESERVED} else EventType.WARNING
             self._event(group, severity, one.reason, one.message)
 
     async def _evict(self, key: ObjectKey) -> None:
@@ -206,4 +207,7 @@ def _patience(before: GroupReport | None, report: GroupReport) -> float:
         return 0.0
     if report.scheduled.reason in PASSING_REASONS:
         return PASSING_SECONDS
-    return REWRITE_SECONDS if before is not None and before.scheduled.reason == report.scheduled.reason else 0.0
+    if before is None or before.scheduled.reason != report.scheduled.reason:
+        return 0.0
+    # Places are throttled where they are worked out.
+    return REWRITE_SECONDS if before.line == report.line else 0.0

@@ -21,6 +21,7 @@ from dra_operator.roles.scheduler.eviction_record_writer import EvictionRecordWr
 from dra_operator.roles.scheduler.group_sampler import GroupSampler
 from dra_operator.roles.scheduler.group_writer import GroupWriter
 from dra_operator.roles.scheduler.hold_writer import HoldWriter
+from dra_operator.roles.scheduler.line_sampler import LineSampler
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
 from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
@@ -116,7 +117,8 @@ class SchedulerRole:
         if HOLD_SETS not in served:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
-        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit))
+        line = LineSampler(loop.cluster, settings.reservation_seconds)
+        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line)
         self._thread = SchedulingThread(
             loop,
             clock=steady_wall_clock(),

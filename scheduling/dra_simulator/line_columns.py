@@ -1,0 +1,79 @@
+"""Places in line, expected starts and reservations in the listings of `dra`."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.line_forecast import Forecast
+from dra_scheduling.cycle.line_places import LinePlaces, line_places, stored_place
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.cycle.waiting_line import waiting_line
+from dra_scheduling.gangs.stand_ins import stand_ins_of
+from dra_scheduling.model.podgroups import LinePlace
+from dra_scheduling.wire import key_of
+from dra_simulator.launch.nodeclaim_progress import age_text
+from dra_simulator.output import counted
+from dra_simulator.snapshots import Snapshot
+
+COMMAND_STEPS = 500_000
+"""A command holds up no scheduling, so it plays a longer line than the operator."""
+SHOWN_IN_LINE = 10
+SHOWN_NODES = 2
+
+
+def places_in(cluster: Cluster, now: str) -> LinePlaces:
+    """Return the places of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
+    return line_places(cluster, seconds_of(now), DEFAULT_WAIT, COMMAND_STEPS)
+
+
+def places_of(snapshot: Snapshot) -> LinePlaces:
+    """Return the places of the waiting jobs; for a user who may not see the whole line, the stored ones."""
+    cluster = snapshot.cluster
+    if snapshot.is_partial:
+        line = waiting_line(cluster)
+        return LinePlaces(line, {key: one for key in line if (one := stored_place(cluster, key))}, Forecast())
+    # A leader starts only with room for the pods that are created after it.
+    waiting = {job.key: job for pod in cluster.pending() if (job := cluster.jobs.get(cluster.jobs.job_of(pod).key))}
+    later = [value for job in waiting.values() for one in stand_ins_of(cluster, job) for value in one.objects]
+    for value in later:
+        cluster.apply(value)
+    try:
+        return places_in(cluster, snapshot.now)
+    finally:
+        for value in reversed(later):
+            cluster.remove(type(value), key_of(value))
+
+
+def place_fields(place: LinePlace | None) -> dict[str, object]:
+    """Return a place as JSON has it."""
+    known = place or LinePlace()
+    return {
+        "position": known.position or None,
+        "expectedStart": known.expected_start or None,
+        "reservedNodes": list(known.reserved_nodes),
+    }
+
+
+def place_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
+    """Return the headers, and the cells of each record with `place_fields`. The last two only if they say anything."""
+    columns = {
+        "POSITION": [str(one["position"] or "") for one in records],
+        "EXPECTED START": [start_text(one["expectedStart"] or "", now) for one in records],
+        "RESERVED": [in_short(one["reservedNodes"], SHOWN_NODES) for one in records],
+    }
+    shown = {header: cells for header, cells in columns.items() if header == "POSITION" or any(cells)}
+    return tuple(shown), [tuple(cell or "-" for cell in row) for row in zip(*shown.values(), strict=True)]
+
+
+def start_text(start: str, now: str) -> str:
+    """Return an expected start with the wait until then; empty for none."""
+    if not start:
+        return ""
+    return "now" if seconds_of(start) <= seconds_of(now) + 1 else f"{start} (in {age_text(now, start)})"
+
+
+def not_shown(jobs: int) -> list[str]:
+    """Return the line that follows a table which leaves out so many jobs; none for 0."""
+    return [f"{counted(jobs, 'more waiting job')} not shown (use -o wide)"] if jobs else []

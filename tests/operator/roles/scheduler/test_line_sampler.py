@@ -1,0 +1,108 @@
+"""Which places reach the status of PodGroups, and how often."""
+
+import math
+from itertools import count
+
+from msgspec.structs import replace
+
+from dra_builders.gpu_worlds import NOW
+from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.gpu_clusters import cluster_of
+from dra_operator.roles.scheduler.group_sampler import GroupSampler
+from dra_operator.roles.scheduler.line_sampler import FIRST_SECONDS, MOST_TOLD, ROUND_SECONDS, LineSampler
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.group_reports import kubernetes_conditions, pod_group_status
+from dra_scheduling.cycle.line_places import line_condition, stored_place
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
+from dra_scheduling.model.podgroups import LinePlace, PodGroup, PodGroupStatus
+from dra_scheduling.model.pods import Pod
+
+
+class StoredLine:
+    """Groups that wait for one busy GPU, whose reports are stored as the writer does."""
+
+    def __init__(self, length: int, cpu_step: float = 0.0) -> None:
+        self.names = [f"g{number:03}" for number in range(length)]
+        pods = {name: {"gpus": 1, "group": name} for name in self.names}
+        world = {"nodes": {"n": {"gpus": 1}}, "pods": {"run": {"gpus": 1, "runs": "n", "hours": 2}, **pods}}
+        self.cluster = cluster_of(timed(world | {"groups": {name: {"min": 1} for name in self.names}}))
+        self.written: list[str] = []
+        self.restart(cpu_step)
+
+    def restart(self, cpu_step: float = 0.0) -> None:
+        line = LineSampler(self.cluster, DEFAULT_WAIT, count(0.0, cpu_step).__next__)
+        self.sampler = GroupSampler(self.cluster, self._store, line)
+        for name in self.names:
+            self.cluster.jobs.group_watchers[-1](JobKey("default", name))
+
+    def group(self, name: str) -> PodGroup:
+        return self.cluster.jobs.groups[JobKey("default", name)]
+
+    def run(self, seconds: float) -> list[str]:
+        self.written = []
+        self.next = self.sampler.run(NOW + seconds) - NOW
+        return self.written
+
+    def _store(self, reports) -> None:
+        self.reports = dict(reports)
+        for key, report in reports:
+            group = self.group(key.name)
+            if (status := pod_group_status(report, group.status, time_of(NOW))) != group.status:
+                self.cluster.apply(replace(group, status=status))
+                self.written.append(key.name)
+
+
+def test_a_group_is_told_after_a_moment_and_no_more_once_it_has_started() -> None:
+    line = StoredLine(1)
+    line.run(0)
+    assert (line.group("g000").status.line, line.next) == (None, FIRST_SECONDS)
+
+    line.run(FIRST_SECONDS)
+    place = LinePlace(1, time_of(NOW + 2 * HOUR))
+    assert line.group("g000").status.line == place
+    (report,) = line.reports.values()
+    assert kubernetes_conditions(report, KubernetesPodGroupStatus(), "v1beta1", "")[-1] == line_condition(place)
+
+    pod = line.cluster.pod(ObjectKey("default", "g000"))
+    line.cluster.apply(replace(pod, spec=replace(pod.spec, node_name="n")))
+    line.run(10)
+    status = line.group("g000").status
+    assert (status.line, [one.type for one in status.conditions], line.next) == (None, ["Scheduled"], math.inf)
+
+
+def test_a_long_line_is_told_from_its_front_and_a_start_rewrites_few_places() -> None:
+    line = StoredLine(MOST_TOLD + 20)
+    line.run(0)
+
+    assert line.run(FIRST_SECONDS) == line.names[:MOST_TOLD]
+    assert line.run(line.next) == line.names[MOST_TOLD:]
+    assert line.run(line.next) == []
+
+    line.cluster.remove(Pod, ObjectKey("default", "g000"))
+    assert line.run(line.next) == line.names[:5]
+
+
+def test_a_new_leader_writes_no_place_again_also_where_only_the_condition_is_stored() -> None:
+    line = StoredLine(3)
+    line.run(0)
+    line.run(FIRST_SECONDS)
+    told = [line.group(name).status.line for name in line.names]
+
+    line.restart()
+
+    assert line.run(100) + line.run(line.next) == []
+    for place in (*told, LinePlace(7, "", ("a", "b"))):
+        line.cluster.apply(replace(line.group("g000"), status=PodGroupStatus((line_condition(place),))))
+        assert stored_place(line.cluster, JobKey("default", "g000")) == place
+
+
+def test_rounds_that_take_long_are_rare() -> None:
+    quick, slow = StoredLine(1), StoredLine(1, cpu_step=2.0)
+    for line in (quick, slow):
+        line.run(0)
+        line.run(FIRST_SECONDS)
+
+    assert (quick.next, slow.next) == (FIRST_SECONDS + ROUND_SECONDS, FIRST_SECONDS + 100)

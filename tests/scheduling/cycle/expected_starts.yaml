@@ -1,0 +1,137 @@
+# Worlds of `gpu_worlds`. A pod also has `hours` (its limit; running pods have just started) and `waited` (minutes).
+# `starts` has, by job and in the order of the line, the hours until its expected start, or null for none.
+
+jobs start one after the other:
+  nodes: {n: {gpus: 2}}
+  pods:
+    run: {gpus: 2, runs: n, hours: 2}
+    a: {gpus: 2, hours: 1, waited: 3}
+    b: {gpus: 1, hours: 4, waited: 2}
+    c: {gpus: 2, hours: 1, waited: 1}
+  starts: {a: 2, b: 3, c: 7}
+
+a higher priority is ahead:
+  nodes: {n: {gpus: 1}}
+  pods:
+    run: {gpus: 1, runs: n, hours: 2}
+    a: {gpus: 1, hours: 1, waited: 3}
+    b: {gpus: 1, hours: 4, priority: 10}
+  starts: {b: 2, a: 6}
+
+nothing follows a pod without a run time:
+  nodes: {n: {gpus: 1}}
+  pods:
+    run: {gpus: 1, runs: n, hours: 2}
+    a: {gpus: 1, waited: 2}
+    b: {gpus: 1, hours: 1, waited: 1}
+  starts: {a: 2, b: null}
+
+a cluster without run times has only positions:
+  nodes: {n: {gpus: 1}}
+  pods: {run: {gpus: 1, runs: n}, a: {gpus: 1, waited: 2}, b: {waited: 1}}
+  starts: {a: null, b: null}
+
+a pod that is long overdue may stay:
+  nodes: {n: {gpus: 1, count: 2}}
+  pods:
+    late: {gpus: 1, runs: n-00, hours: 1, started: 9000}
+    run: {gpus: 1, runs: n-01, hours: 5}
+    a: {gpus: 1}
+  starts: {a: 5}
+
+a job that can never fit holds up nobody:
+  nodes: {n: {gpus: 2}}
+  pods:
+    run: {gpus: 2, runs: n, hours: 2}
+    huge: {gpus: 4, hours: 1, waited: 90}
+    a: {gpus: 2, hours: 1}
+  starts: {huge: null, a: 2}
+
+a gang reserves, and only a short job passes it:
+  nodes: {n: {gpus: 2, count: 2}}
+  groups: {g: {min: 2}}
+  pods:
+    early: {gpus: 2, runs: n-00, hours: 1}
+    late: {gpus: 2, runs: n-01, hours: 4}
+    member: {gpus: 2, count: 2, group: g, hours: 1, waited: 3}
+    long: {gpus: 1, hours: 9, waited: 2}
+    short: {gpus: 1, hours: 2, waited: 1}
+  starts: {g: 4, long: 5, short: 1}
+
+without reservations the long job passes:
+  reserve_after: -1
+  nodes: {n: {gpus: 2, count: 2}}
+  groups: {g: {min: 2}}
+  pods:
+    early: {gpus: 2, runs: n-00, hours: 1}
+    late: {gpus: 2, runs: n-01, hours: 4}
+    member: {gpus: 2, count: 2, group: g, hours: 1, waited: 3}
+    long: {gpus: 1, hours: 9, waited: 2}
+  starts: {g: 10, long: 1}
+
+a gang waits for a whole rack:
+  nodes:
+    a: {gpus: 1, count: 2, labels: {rack: a}}
+    b: {gpus: 1, count: 2, labels: {rack: b}}
+  topologies: {default: {levels: [rack]}}
+  groups: {g: {min: 2, required: rack}}
+  pods:
+    one: {gpus: 1, runs: a-00, hours: 1}
+    two: {gpus: 1, runs: b-00, hours: 2}
+    three: {gpus: 1, runs: b-01, hours: 3}
+    four: {gpus: 1, runs: a-01, hours: 4}
+    member: {gpus: 1, count: 2, group: g}
+  starts: {g: 3}
+
+only the nodes that a pod selects count:
+  nodes: {a: {gpus: 1}, b: {gpus: 1, labels: {model: new}}}
+  pods:
+    one: {gpus: 1, runs: a, hours: 1}
+    two: {gpus: 1, runs: b, hours: 6}
+    picky: {gpus: 1, selector: {model: new}, waited: 2}
+    any: {gpus: 1, waited: 1}
+  starts: {picky: 6, any: 1}
+
+a pod waits for the one that it avoids:
+  nodes: {n: {gpus: 2}}
+  pods:
+    avoided: {runs: n, hours: 3, labels: {app: x}}
+    run: {gpus: 2, runs: n, hours: 1}
+    a: {gpus: 1, anti: [{by: host, of: {app: x}}]}
+  starts: {a: 3}
+
+a limit holds a queue back although devices are free:
+  nodes: {n: {gpus: 4}}
+  quotas: {q: {quota: 1, limit: 1}}
+  pods:
+    run: {gpus: 1, runs: n, hours: 2, queue: q}
+    a: {gpus: 1, hours: 1, queue: q, waited: 2}
+    b: {gpus: 1, hours: 1, queue: q, waited: 1}
+  starts: {a: 2, b: 3}
+
+the queue within its quota is served first:
+  nodes: {n: {gpus: 2}}
+  quotas: {q: 1, r: 1}
+  pods:
+    long: {gpus: 1, runs: n, hours: 9, queue: q}
+    run: {gpus: 1, runs: n, hours: 1, queue: q}
+    a: {gpus: 1, hours: 1, queue: q, waited: 2}
+    b: {gpus: 1, hours: 2, queue: r, waited: 1}
+  starts: {a: 3, b: 1}
+
+the surplus of a gang takes room too:
+  nodes: {n: {gpus: 3}}
+  groups: {g: {min: 2}}
+  pods:
+    run: {gpus: 3, runs: n, hours: 1}
+    member: {gpus: 1, count: 3, group: g, hours: 2, waited: 2}
+    a: {gpus: 3, hours: 1, waited: 1}
+  starts: {g: 1, a: 3}
+
+a gated pod has a position and no time:
+  nodes: {n: {gpus: 1}}
+  pods:
+    run: {gpus: 1, runs: n, hours: 1}
+    gated: {gpus: 1, hours: 1, waited: 2, spec: {schedulingGates: [{name: x}]}}
+    a: {gpus: 1, waited: 1}
+  starts: {gated: null, a: 1}

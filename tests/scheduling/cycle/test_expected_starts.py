@@ -1,0 +1,126 @@
+"""Places in line and expected starts, against cases and against what the loop then does."""
+
+import random
+from pathlib import Path
+
+import pytest
+import yaml
+from msgspec.structs import replace
+
+from dra_bench.weeks import Week, objects_of
+from dra_builders.gpu_worlds import NOW
+from dra_builders.shorthand import Json
+from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.gpu_clusters import cluster_of
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.line_places import is_outdated, line_places
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.podgroups import LinePlace
+from dra_simulator.job_replay.player import JobReplay, play
+from dra_simulator.job_tables.rows import JobRow
+
+CASES = yaml.safe_load(Path(__file__).with_name("expected_starts.yaml").read_text())
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_each_job_is_told_its_start(case: Json) -> None:
+    cluster = cluster_of(timed(case))
+
+    line = line_places(cluster, NOW, case.get("reserve_after", DEFAULT_WAIT))
+
+    times = {key.name: seconds_of(one.expected_start) for key, one in line.places.items()}
+    assert {name: (time - NOW) / HOUR if time else None for name, time in times.items()} == case["starts"]
+    assert "quotas" in case or [one.position for one in line.places.values()] == list(range(1, len(times) + 1))
+    assert "quotas" in case or list(times) == list(case["starts"])
+    assert line_places(cluster, NOW, case.get("reserve_after", DEFAULT_WAIT)).places == line.places
+
+
+def test_a_long_line_has_times_at_its_front_and_positions_throughout() -> None:
+    pods = {"run": {"gpus": 1, "runs": "n", "hours": 1}, "p": {"gpus": 1, "hours": 1, "count": 300}}
+    cluster = cluster_of(timed({"nodes": {"n": {"gpus": 1}}, "pods": pods}))
+
+    line = line_places(cluster, NOW, DEFAULT_WAIT, steps=3_000)
+
+    starts = [one.expected_start for one in line.places.values()]
+    told = starts.index("")
+    assert line.forecast.is_cut
+    assert 10 < told < 100
+    assert starts == [time_of(NOW + HOUR * number) for number in range(1, told + 1)] + [""] * (300 - told)
+
+
+def burst(seed: int, teams: tuple[str, ...] = ("",)) -> Week:
+    """Return jobs that arrive within a minute and run exactly as long as their limits."""
+    chance = random.Random(seed)
+    lengths = chance.sample(range(300, 1500, 7), 16)
+    rows = (
+        JobRow(
+            name=f"job-{number}",
+            submit=2.0 * number,
+            duration=seconds,
+            time_limit=seconds,
+            gpus=chance.choice((1, 2, 4, 4, 8, 8, 16, 24)),
+            queue=chance.choice(teams),
+        )
+        for number, seconds in enumerate(lengths)
+    )
+    return Week(tuple(rows), nodes=4)
+
+
+def test_with_exact_run_times_and_no_arrivals_jobs_start_as_told() -> None:
+    errors: list[float] = []
+    for seed in range(4):
+        week, told = burst(seed), {}
+
+        def watch(replay: JobReplay, told: dict[int, float] = told) -> None:
+            if not told and replay.time >= replay.start + 30:
+                places = line_places(replay.cluster, replay.time, DEFAULT_WAIT).places
+                starts = {index: places[JobKey(*group.key)].expected_start for index, group in replay.waiting().items()}
+                told |= {index: seconds_of(start) - replay.start for index, start in starts.items()}
+
+        jobs = play(week.rows, objects_of(week), watch=watch).jobs
+        errors += [abs(jobs[index].start - start) for index, start in told.items()]
+
+    assert len(errors) > 30
+    assert sum(error <= 60 for error in errors) >= 0.9 * len(errors)
+
+
+@pytest.mark.parametrize("teams", [("",), ("a", "b")])
+def test_forecasts_change_nothing_that_the_loop_decides_or_remembers(teams: tuple[str, ...]) -> None:
+    week = burst(7, teams)
+
+    def states(*, forecasts: bool) -> list[object]:
+        seen: list[object] = []
+
+        def watch(replay: JobReplay) -> None:
+            if forecasts and len(seen) % 4 == 0:
+                line_places(replay.cluster, replay.time, DEFAULT_WAIT)
+            # A trial may change the order in which these are listed.
+            state = replay.scheduler.state
+            seen.append(replace(state, promises=sorted(state.promises, key=lambda one: one.assignment.pod.key)))
+
+        result = play(week.rows, objects_of(week), watch=watch)
+        return [*seen, result.jobs, result.loop.steps]
+
+    assert states(forecasts=True) == states(forecasts=False)
+
+
+def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
+    told = [LinePlace(1000)]
+    for position in range(999, 0, -1):
+        if is_outdated(told[-1], LinePlace(position), NOW):
+            told.append(LinePlace(position))
+
+    assert len(told) < 32
+    assert [one.position for one in told[-4:]] == [4, 3, 2, 1]
+
+
+@pytest.mark.parametrize(
+    ("told", "expected", "is_written"),
+    [(600, 660, False), (600, 750, True), (600, 450, True), (2, 6, False), (-4, 2, True), (600, None, True)],
+)
+def test_a_time_is_told_again_once_it_has_moved_enough(told: int, expected: int | None, *, is_written: bool) -> None:
+    before = LinePlace(3, time_of(NOW + 60 * told))
+    place = replace(before, expected_start="" if expected is None else time_of(NOW + 60 * expected))
+
+    assert is_outdated(before, place, NOW) is is_written
