@@ -135,9 +135,9 @@ class _Searches(msgspec.Struct):
     def under(self, rights: Rights) -> Victims | NoVictims:
         """Return the victims under one kind of rights."""
         limit = self.budget.steps
-        if isinstance(rights, Consolidate) and self.preemptor.count == 1:
-            # In a fragmented cluster every pod tries this first, mostly in vain.
-            limit //= SMALLEST_PART
+        if isinstance(rights, Consolidate):
+            # In a fragmented cluster every job tries this first, mostly in vain.
+            limit = min(limit, limit // SMALLEST_PART + MEMBER_STEPS * (self.preemptor.count - 1))
         found = self._run(rights, limit, self.turn.searched.get(rights.title, 0))
         if isinstance(found, NoVictims) or type(rights) is not Reclaim or rights.is_sparing(found.units):
             return found

@@ -1,5 +1,6 @@
 """The right to move pods for a job, which it has only where that gains more work than it loses."""
 
+from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 from math import inf
@@ -38,8 +39,9 @@ class Consolidate(Rights):
     title = "consolidation"
 
     def __init__(self, occupants: Occupants, preemptor: Preemptor) -> None:
-        self._pods, self._demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
-        self._least = _devices(occupants.cluster, self._demand.classes, self._demand.shared)
+        self._pods, demand = preemptor.pods[: preemptor.count], preemptor.demands[0]
+        self._sizes = _sizes(occupants.cluster, preemptor)
+        self._least = _devices(occupants.cluster, demand.classes, demand.shared)
         super().__init__(occupants, preemptor)
         self.refusal = self._next_victim()
 
@@ -91,14 +93,6 @@ class Consolidate(Rights):
         return sum(self._sizes) or len(self._sizes)
 
     @cached_property
-    def _sizes(self) -> list[int]:
-        """The devices of each pod that has to be placed."""
-        if not self._demand.classes[1:]:
-            return [_devices(self._cluster, self._demand.classes)] * len(self._pods)
-        found = (present_class(self._cluster, pod) for pod in self._pods)
-        return [0 if isinstance(one, Refusal) else _devices(self._cluster, (one,)) for one in found]
-
-    @cached_property
     def _spare(self) -> SpareDevices:
         return SpareDevices(self._occupants)
 
@@ -131,9 +125,18 @@ def may_move(occupants: Occupants, preemptor: Preemptor) -> bool:
     """Whether the job may move pods at all, and what is free on all nodes together would be enough for it."""
     if not preemptor.job.is_preemptible or preemptor.is_over_limit:
         return False
+    is_enough = sum(_sizes(occupants.cluster, preemptor)) <= SpareDevices(occupants).total
+    return is_enough and DemandRooms(occupants, preemptor.demands[0]).has_spare()
+
+
+def _sizes(cluster: Cluster, preemptor: Preemptor) -> list[int]:
+    """Return the devices of the smallest pods that would meet the job's minimum."""
     demand = preemptor.demands[0]
-    least = demand.count * _devices(occupants.cluster, demand.classes, demand.shared)
-    return least <= SpareDevices(occupants).total and DemandRooms(occupants, demand).has_spare()
+    if not demand.classes[1:]:
+        return [_devices(cluster, demand.classes, demand.shared)] * demand.count
+    found = Counter(one for pod in preemptor.pods if not isinstance(one := present_class(cluster, pod), Refusal))
+    sizes = [size for one, count in found.items() for size in [_devices(cluster, (one,), demand.shared)] * count]
+    return sorted(sizes)[: demand.count]
 
 
 def _devices(cluster: Cluster, classes: Sequence[PodClass], shared: Collection[int] = ()) -> int:
