@@ -220,6 +220,8 @@ def test_all_gpu_time_is_accounted_for_and_nothing_is_left_behind(seed):
         )
         for number in range(24)
     ]
+    victim = JobRow(name="victim", submit=-2_000, duration=HOUR, gpus=12, queue="b")
+    rows += [victim, replace(victim, name="winner", submit=-1_000, gpus=8, queue="a")]
     objects, options = objects_of(nodes(2, team("a", 8), team("b", 8))), ReplayOptions(checkpoint_seconds=900)
     settings = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
     replay = JobReplay(rows, objects, settings, options)
