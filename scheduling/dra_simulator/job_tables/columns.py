@@ -67,7 +67,7 @@ _NAMES: Mapping[JobField, tuple[str, Mapping[str, float]]] = {
     JobField.LIMIT: ("timelimit, timelimitraw, limit maxruntime activedeadline", _SPANS),
     JobField.GPUS: ("gpus gpu numgpu numgpus ngpus gpunum numberofgpus, devices", _COUNTS),
     JobField.GPUS_EACH: ("gpuspernode gpusperpod", {}),
-    JobField.NODES: ("nodes nnodes numnodes nodenum allocnodes, pods replicas", _COUNTS),
+    JobField.NODES: ("nodes nnodes numnodes nodenum, allocnodes, pods replicas", _COUNTS),
     JobField.CPU: ("cpu cpus numcpu numcpus cpunum cores, ncpus, alloccpus", CPU_UNITS | _COUNTS),
     JobField.MEMORY: ("memory mem ram", MEMORY_UNITS),
     JobField.TRES: ("alloctres, reqtres", {}),

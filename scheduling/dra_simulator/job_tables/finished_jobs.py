@@ -25,6 +25,7 @@ from dra_simulator.output import counted
 from dra_simulator.problems import InputProblem, UnusableInputError
 
 _READ = frozenset({"Job", "Pod", "PriorityClass", "DeviceClass", "ResourceClaim", "ResourceClaimTemplate"})
+_NAMESPACE = "default"
 _ENDS = ("Complete", "Failed")
 
 
@@ -95,14 +96,15 @@ class _Dump:
             return
         value = read(raw)
         meta = value.metadata
+        namespace = meta.namespace or _NAMESPACE
         if isinstance(value, BatchJob):
             self.jobs.append((file, value, read_as(_Rest, raw)))
         elif isinstance(value, Pod):
             for owner in (one for one in meta.owner_references if one.kind == "Job"):
-                self._pods[meta.namespace, owner.name].append((owner.uid, value))
+                self._pods[namespace, owner.name].append((owner.uid, value))
         elif isinstance(value, ResourceClaim | ResourceClaimTemplate):
             spec = value.spec if isinstance(value, ResourceClaim) else value.spec.spec
-            self._claims[type(value), meta.namespace, meta.name] = spec
+            self._claims[type(value), namespace, meta.name] = spec
         elif isinstance(value, PriorityClass):
             self._priorities[meta.name] = value.value
         elif isinstance(value, DeviceClass) and meta.name in self._gpu.device_classes:
@@ -112,12 +114,12 @@ class _Dump:
         """Return the row. Raises `_LeftOutError` and `InvalidObjectError`."""
         if not (job.status.holds(*_ENDS) or rest.status.completion_time):
             raise _LeftOutError("not finished")
-        meta, subject = job.metadata, f"Job {key_of(job)}"
-        pods = [pod for uid, pod in self._pods[meta.namespace, meta.name] if meta.uid in {"", uid}]
+        meta, subject, namespace = job.metadata, f"Job {key_of(job)}", job.metadata.namespace or _NAMESPACE
+        pods = [pod for uid, pod in self._pods[namespace, meta.name] if meta.uid in {"", uid}]
         if not pods and rest.spec.template is None:
             raise _LeftOutError("with neither pods nor a pod template in the dump")
         pod = pods[0] if pods else Pod(**msgspec.structs.asdict(rest.spec.template or _Template()))
-        devices = list(self._devices(meta.namespace, pod))
+        devices = list(self._devices(namespace, pod))
         count = max(min(job.spec.parallelism, job.spec.completions or job.spec.parallelism), 1)
         requests = pod_requests(pod)
         estimate = time_terms(pod.metadata.annotations).over(time_terms(meta.annotations)).estimate

@@ -22,6 +22,9 @@ _NEEDED = {
 _LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
 _DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
+_DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
+"""Columns with the day of an arrival whose own column has only the time of day."""
+_TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
 _TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
 
 
@@ -63,14 +66,16 @@ class JobSheet:
             ]
         self.columns = _columns_of(self._titles, first + 1)
         self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
-        self._width = 1 + max(column.position for column in self.columns.values())
+        days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
+        self._day = next(days, self.columns[JobField.SUBMIT].position)
+        self._read = {self._day, *(column.position for column in self.columns.values())}
+        self._width = 1 + max(self._read)
         self.rows = self._rows_of(record for some in (below, records) for record in some)
 
     @property
     def unread(self) -> list[str]:
         """The names of the columns that are not read."""
-        read = {column.position for column in self.columns.values()}
-        return [title for position, title in enumerate(self._titles) if title and position not in read]
+        return [title for position, title in enumerate(self._titles) if title and position not in self._read]
 
     def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
         rows: list[SheetRow] = []
@@ -87,7 +92,10 @@ class JobSheet:
         return rows
 
     def _by_field(self, cells: Sequence[str]) -> dict[JobField, str]:
-        return {field: cells[column.position] for field, column in self.columns.items()}
+        found = {field: cells[column.position] for field, column in self.columns.items()}
+        if self._day != self.columns[JobField.SUBMIT].position and _TIME_OF_DAY.fullmatch(found[JobField.SUBMIT]):
+            found[JobField.SUBMIT] = f"{cells[self._day] or '?'} {found[JobField.SUBMIT]}"
+        return found
 
     def _is_step(self, cells: Sequence[str]) -> bool:
         """Whether the row is a step of a Slurm job, such as `17.batch`, which repeats that job's resources."""

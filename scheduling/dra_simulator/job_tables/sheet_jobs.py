@@ -73,6 +73,7 @@ class _RowReader:
         self._first_moment: tuple[str, int] | None = None
         self._left_out: Counter[str] = Counter()
         self._running = 0
+        self._has_clocks = False
         self._as_seconds: dict[JobField, None] = {}
         self._seen: set[tuple[str, float]] = set()
 
@@ -123,6 +124,8 @@ class _RowReader:
             yield f"{counted(self._running, 'job')} had not ended: the run time so far is used"
         for field in self._as_seconds:
             yield f"{sheet.columns[field]} has no unit, and is read as seconds"
+        if self._has_clocks:
+            yield f"{sheet.columns[JobField.SUBMIT]} has no dates, so its times count from one and the same midnight"
         if sheet.is_sacct and JobField.PRIORITY in sheet.columns:
             yield "Slurm's Priority is not used: all jobs have the same priority"
         if sheet.is_sacct and JobField.ID not in sheet.columns:
@@ -232,6 +235,7 @@ class _RowReader:
             if _FLAG in str(error):
                 raise
             raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
+        self._has_clocks |= field is JobField.SUBMIT and ":" in text
         if field in self._as_seconds and self._first_moment is None:
             name = field.value
             if int(seconds) in _SERIAL_DAYS and self._are_serial_days(field):

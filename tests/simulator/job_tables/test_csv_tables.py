@@ -1,0 +1,294 @@
+"""A table means the same however it was saved, and a cell with two meanings is named, not guessed."""
+
+import gzip
+import random
+from datetime import UTC, datetime
+
+import pytest
+
+from dra_simulator.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_LINES
+from dra_simulator.job_tables.read_table import read_job_table
+from dra_simulator.problems import UnusableInputError
+
+TABLE = "name,submit_s,duration_s,gpus,team\nAndré,10,1265.5,1,speech\nb,20,51348,8,vision\n"
+JOBS = [("André", 10, 1265.5, 1, "speech"), ("b", 20, 51348, 8, "vision")]
+HEADER, FIRST, SECOND = TABLE.splitlines(keepends=True)
+GERMAN = TABLE.replace(",", ";").replace(".", ",")
+SAVED = {
+    "plain": TABLE,
+    "semicolons and decimal commas": GERMAN,
+    "points between thousands": GERMAN.replace("1265", "1.265").replace("51348", "51.348"),
+    "commas between thousands": TABLE.replace("1265.5", '"1,265.5"').replace("51348", '"51,348"'),
+    "no-break spaces between thousands": GERMAN.replace("51348", "51\u00a0348"),
+    "tabs": TABLE.replace(",", "\t"),
+    "spaces after commas": TABLE.replace(",", ", "),
+    "Windows": TABLE.replace("\n", "\r\n").encode("utf-8-sig"),
+    "old Mac": TABLE.replace("\n", "\r"),
+    "Excel's Unicode text": TABLE.replace(",", "\t").encode("utf-16"),
+    "Excel's code page": f"sep=;\n{GERMAN}".encode("cp1252"),
+    "gzip": gzip.compress(TABLE.encode()),
+    "a title": f'GPU jobs, "week 11\nExported;by;me\n\n{TABLE}',
+    "empty rows and comments": f"{HEADER}\n,,,,\n{FIRST}  \n# the large one\n{SECOND},,,,\n",
+    "letter case": f"NAME,Submit (s),Duration [S],GPUs,Team\n{FIRST}{SECOND.replace('vision', 'Vision')}",
+    "a row of units": "name,submit,duration,gpus,team\n,ms,s,-,\n"
+    + FIRST.replace("10", "10000")
+    + SECOND.replace("20", "20s"),
+    "totals": f"{TABLE}Total,30,52613.5,9,\n",
+    "two files joined": f"{HEADER}{FIRST}\ufeff{HEADER}{SECOND}",
+    "another order": f"{HEADER}{SECOND}{FIRST}",
+    "Markdown": "".join(f"| {line.replace(',', ' | ')} |\n" for line in TABLE.replace("team", "team\n---,---").split()),
+    "a comment of two lines": f'{HEADER.strip()},note\n{FIRST.strip()},"one\nand, two"\n{SECOND}',
+    "full-width digits": TABLE.replace(",8,", ",\uff18,"),
+    "whole numbers with decimals": TABLE.replace(",8,", ",8.0,").replace("51348", "5.1348E+04"),
+}
+EIGHT = datetime(2026, 3, 14, 8, tzinfo=UTC).timestamp()
+
+
+@pytest.fixture
+def read(tmp_path):
+    def table(content, **flags):
+        path = tmp_path / "jobs.csv"
+        path.write_bytes(content if isinstance(content, bytes) else content.encode())
+        return read_job_table(str(path), **flags)
+
+    return table
+
+
+@pytest.fixture
+def refusals(read):
+    def lines(content, **flags):
+        with pytest.raises(UnusableInputError) as raised:
+            read(content, **flags)
+        return [str(problem).partition("jobs.csv: ")[2] for problem in raised.value.problems]
+
+    return lines
+
+
+def column(title, *cells):
+    others = {"submit_s": "0", "duration_s": "60", "gpus": "1"}
+    others = {name: value for name, value in others.items() if not title.lower().startswith(name[:4])}
+    return "".join(";".join(row) + "\n" for row in ((title, *others), *((cell, *others.values()) for cell in cells)))
+
+
+@pytest.mark.parametrize("content", SAVED.values(), ids=SAVED)
+def test_a_table_means_the_same_however_it_was_saved(read, content):
+    assert [(row.name, row.submit, row.duration, row.gpus, row.queue) for row in read(content).rows] == JOBS
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "2026-03-14T08:00:00",
+        "2026-03-14t08:00:00z",
+        "2026-03-14 09:00:00.000+01:00",
+        "2026-03-14 03:00:00 -0500 EST",
+        "2026-03-14 08:00 UTC",
+        "2026/3/14 8:00",
+        "20260314T080000Z",
+        "14.03.2026, 08:00",
+        "14/03/2026 08:00:00",
+        "14-03-2026 08:00",
+        "3/14/26 8:00 AM",
+        "14-MAR-26 08:00",
+        "March 14th, 2026 at 8:00 a.m.",
+        "Sat Mar 14 08:00:00 UTC 2026",
+        "Sat, 14 Mar 2026 08:00:00 GMT",
+        "1773475200",
+    ],
+)
+def test_a_date_may_be_spelt_in_many_ways(read, text):
+    assert read(column("submit", text)).rows[0].submit == EIGHT
+
+
+@pytest.mark.parametrize(
+    ("title", "text", "field", "value"),
+    [
+        *(("duration", text, "duration", 5_400) for text in ("5400", "1:30:00", "1h30m", "1,5 H", "90 min", "PT1H30M")),
+        *(
+            ("duration", text, "duration", 93_784)
+            for text in ("1-02:03:04", "1 day, 2:03:04", "26:03:04", "1.02:03:04")
+        ),
+        ("duration", "1 hour and 30 minutes", "duration", 5_400),
+        ("Duration (h)", "1.5", "duration", 5_400),
+        ("Duration in minutes", "90", "duration", 5_400),
+        ("duration (h:mm)", "1:30", "duration", 5_400),
+        ("duration (mm:ss)", "1:30", "duration", 90),
+        ("submit", "3/14/2026 12:30 AM", "submit", EIGHT - 7.5 * 3_600),
+        ("submit", "3/14/2026 12:30 PM", "submit", EIGHT + 4.5 * 3_600),
+        ("submit", "04.03.2026 08:00", "submit", EIGHT - 10 * 86_400),
+        ("submit_ms", "1773475200000", "submit", EIGHT),
+        ("submit_days", "46095,5", "submit", 46_095.5 * 86_400),
+        ("Time limit", "2d", "time_limit", 172_800),
+        ("Time limit", "Unlimited", "time_limit", None),
+        ("cpu", "500m", "cpu", 0.5),
+        ("cpu_milli", "12000", "cpu", 12),
+        ("memory", "1.5Gi", "memory", 3 * 2**29),
+        ("memory", "16 GB", "memory", 16 * 10**9),
+        ("memory", "17179869184", "memory", 2**34),
+        ("memory_mib", "16384", "memory", 2**34),
+        ("priority", "-5", "priority", -5),
+        ("Device Class", "gpu.amd.com", "device_class", "gpu.amd.com"),
+    ],
+)
+def test_a_cell_is_read_in_its_own_unit_or_that_of_its_column(read, title, text, field, value):
+    assert getattr(read(column(title, text)).rows[0], field) == value
+
+
+@pytest.mark.parametrize(
+    ("title", "text", "said"),
+    [
+        ("submit", "03/04/2026", "day or the month first, and no other row decides: pass --date-order"),
+        ("submit", "2026-02-30 08:00", "a date and a time that exist"),
+        ("submit", "2026-03-14 08:00 CET", "expected a time such as"),
+        ("submit", "26-03-14", "expected a time such as"),
+        ("submit", "46095,33", "seconds or a spreadsheet's day"),
+        ("submit", "20260314", "seconds or a date"),
+        ("submit", "1773475200000", "submit_ms"),
+        ("duration", "1,500", '"1,500" is 1.5 or 1500: pass --decimal'),
+        ("duration", "1.500", '"1.500" is 1.5 or 1500: pass --decimal'),
+        ("duration", "1:30", "h:mm or mm:ss"),
+        ("duration", "", "got an empty cell"),
+        ("duration", "#DIV/0!", 'got "#DIV/0!"'),
+        ("duration", "NaN", 'got "NaN"'),
+        ("duration", "1e999", "at most 20 digits"),
+        ("duration", "-5", "got a negative number"),
+        ("duration", "200 weeks", "expected 0 to 1,000 days, got 1,400"),
+        ("duration", "1" * 101, "at most 100 characters"),
+        ("gpus", "0,5", "a whole number"),
+        ("gpus", "100001", "expected 0 to 100,000 GPUs"),
+        ("memory", "64", "such as 16Gi"),
+        ("priority", "\x1b[31mhigh", r'got "\x1b[31mhigh"'),
+    ],
+)
+def test_a_wrong_or_ambiguous_cell_is_named_by_line_and_column(refusals, title, text, said):
+    (line,) = refusals("Jobs\n\n" + column(title, text))
+
+    assert line.startswith(f"line 4: column 1 ({title}): ")
+    assert said in line
+
+
+@pytest.mark.parametrize(
+    ("other", "flags", "day"),
+    [("13/04/2026", {}, (4, 3)), ("04/13/2026", {}, (3, 4)), ("05/05/2026", {"date_order": "mdy"}, (3, 4))],
+)
+def test_a_later_row_or_the_flag_says_whether_the_day_is_first(read, other, flags, day):
+    assert (
+        read(column("submit", "03/04/2026", other), **flags).rows[0].submit
+        == datetime(2026, *day, tzinfo=UTC).timestamp()
+    )
+
+
+@pytest.mark.parametrize(
+    ("other", "flags", "value"), [("2,5", {}, 1.5), ("2.5", {}, 1_500), ("2", {"decimal": "point"}, 1_500)]
+)
+def test_a_later_row_or_the_flag_says_which_mark_is_decimal(read, other, flags, value):
+    assert read(column("duration", "1,500", other), **flags).rows[0].duration == value
+
+
+@pytest.mark.parametrize(
+    ("content", "flags", "said"),
+    [
+        (
+            column("submit", "13/04/2026", "04/14/2026"),
+            {},
+            "line 3: column 1 (submit): expected the day first, as in line 2",
+        ),
+        (column("submit", "13/04/2026"), {"date_order": "mdy"}, "line 2: column 1 (submit): expected the month first"),
+        (column("submit", "01/02/2026", "01/03/2026"), {}, "line 2: column 1 (submit)"),
+        (column("submit", "2026-03-14", "500"), {}, "line 3: column 1 (submit): expected a date without a time zone"),
+        (
+            column("submit", "2026-03-14", "2062-03-14", "2026-03-15"),
+            {},
+            "line 3: expected all arrivals within 1,000 days",
+        ),
+        (column("duration", "1,500", "2,5", "2.5"), {}, "line 2: column 1 (duration)"),
+        (column("duration", "2,5"), {"decimal": "point"}, "line 2: column 1 (duration)"),
+        (TABLE.replace("1265.5", "1265,5"), {}, "line 2: expected 5 cells as in the header, got 6"),
+        (TABLE.replace(",1,", ","), {}, "line 2: expected 5 cells as in the header, got 4"),
+        (TABLE.replace("speech", '"speech'), {}, "line 2: expected the quote that ends a cell"),
+        (TABLE.replace("gpus", "cards"), {}, "line 1: expected a column for the size (gpus, or AllocTRES), got name,"),
+        (
+            TABLE.replace("name", "num_gpu"),
+            {},
+            "line 1: expected one column for gpus, got column 1 (num_gpu) and column 4",
+        ),
+        (
+            "submit,start,end,gpus\n0,9,5,1\n",
+            {},
+            "line 2: column 3 (end): expected an end that is not before the start",
+        ),
+        (FIRST + SECOND, {}, "expected a header such as"),
+        (HEADER, {}, "expected a job that has run"),
+        ("", {}, "expected a header such as"),
+    ],
+)
+def test_rows_that_disagree_and_broken_tables_are_refused_once(refusals, content, flags, said):
+    (line,) = refusals(content, **flags)
+
+    assert line.startswith(said)
+
+
+def test_a_time_of_day_takes_its_day_from_another_column(read):
+    text = "Submit Date,Submit Time,duration_s,gpus\n15/03/2026,7:00 AM,60,1\n14/03/2026,08:00:00,60,1\n"
+
+    assert [row.submit for row in read(text).rows] == [EIGHT, EIGHT + 23 * 3_600]
+    assert "has no dates" in read(column("submit", "08:00:00")).notes[0]
+
+
+def test_each_wrong_row_is_named_up_to_twenty(refusals):
+    lines = refusals(column("gpus", *["many"] * 50))
+
+    assert [line.split(":")[0] for line in lines[:20]] == [f"line {number}" for number in range(2, 22)]
+    assert lines[20:] == ["the rows below line 21 were not checked"]
+
+
+def test_what_is_left_out_or_assumed_is_noted(read):
+    table = read(
+        "submit_s,duration,gpus per node,nodes,status,limt\n0,60,4,2,done,1h\n5,,8,1,Pending,1h\nSum,60,12,3,,\n"
+    )
+
+    assert [(row.gpus, row.nodes, row.place) for row in table.rows] == [(8, 2, "line 2")]
+    assert table.notes == (
+        "line 4 is left out as a row of totals",
+        "left out: 1 job that never ran",
+        "column 2 (duration) has no unit, and is read as seconds",
+        "columns that are not read: limt",
+    )
+
+
+@pytest.mark.parametrize(
+    ("row", "times", "said"),
+    [
+        ("x,,,,\n", MOST_JOBS + 1, "100,000 jobs"),
+        ("\r", MOST_TABLE_LINES, "1,000,000 lines"),
+        (",", MOST_ROW_CHARACTERS + 1, "characters"),
+    ],
+    ids=["jobs", "lines", "characters"],
+)
+def test_a_table_past_a_limit_is_refused_before_its_cells_are_read(refusals, row, times, said):
+    (line,) = refusals(HEADER + row * times)
+
+    assert said in line
+
+
+def test_a_workbook_is_to_be_saved_as_csv():
+    with pytest.raises(UnusableInputError, match="save its sheet as CSV"):
+        read_job_table("Week.XLSX")
+
+
+def test_a_damaged_table_is_read_or_refused_and_never_crashes(read):
+    whole = (
+        "JobID;submit;start;end;duration;gpus;cpu;memory;limit;nodes;priority\n"
+        "1;14/03/2026 8:00 PM +01:00;2026-03-15T08:00Z;Mar 16, 2026 8:00 UTC;;1;1.234,5;1e3 MiB;1-02:03:04;1;5\n"
+    )
+    chance, outcomes = random.Random(1), set()
+    for _ in range(400):
+        letters = list(whole)
+        for _ in range(chance.randint(1, 3)):
+            letters[chance.randrange(len(letters))] = chance.choice([*'09,.:;-+e "\n\0²٣P', "", "99999", "e308"])
+        try:
+            outcomes.add(len(read("".join(letters)).rows))
+        except UnusableInputError:
+            outcomes.add(0)
+
+    assert outcomes == {0, 1}

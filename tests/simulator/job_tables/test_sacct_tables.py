@@ -1,0 +1,94 @@
+"""The output of `sacct`, in the forms of its manual page and of its `print.c`."""
+
+import pytest
+
+from dra_simulator.job_tables.read_table import read_job_table
+from dra_simulator.job_tables.sheet import SACCT
+from dra_simulator.problems import UnusableInputError
+
+DAY = "2026-03-14T"
+OUTPUT = f"""\
+JobID|JobName|Submit|Start|End|Elapsed|Timelimit|Account|Partition|Priority|State|AllocTRES
+101|"big|{DAY}08:00:00|{DAY}08:05:00|2026-03-15T10:08:04|1-02:03:04|2-00:00:00|vision|gpu|4294|COMPLETED|billing=8,cpu=8,gres/gpu:a100=2,gres/gpu=2,gres/gpumem=80G,mem=62.50G,node=1
+101.batch|batch|{DAY}08:05:00|{DAY}08:05:00|2026-03-15T10:08:04|1-02:03:04||vision|||COMPLETED|cpu=8,gres/gpu=2,mem=62.50G,node=1
+101.0|python|{DAY}08:05:00|{DAY}08:05:00|{DAY}09:05:00|01:00:00||vision|||COMPLETED|cpu=8,gres/gpu=2,mem=62.50G,node=1
+102|gone|{DAY}09:00:00|None|{DAY}09:10:00|00:00:00|01:00:00|speech|gpu|1|CANCELLED by 1001|
+103|gone too|{DAY}09:00:00|{DAY}09:10:00|{DAY}09:10:00|00:00:00|01:00:00|speech|gpu|1|CANCELLED by 1001|
+104_[2-9%2]|array|{DAY}10:00:00|Unknown|Unknown|00:00:00|Partition_Limit|speech|gpu|1|PENDING|
+104_1|array|{DAY}10:00:00|{DAY}10:00:00|{DAY}10:10:30|10:30|UNLIMITED|speech|gpu|1|CANCELLED by 0|\
+cpu=64,gres/gpu:a100=8,gres/gpu:h100=8,mem=1T,node=2
+104_1.extern|extern|{DAY}10:00:00|{DAY}10:00:00|{DAY}10:10:30|10:30||speech|||COMPLETED|cpu=64,node=2
+105+0|cpus|{DAY}11:00:00|{DAY}11:00:00|Unknown|02:00:00|04:00:00|speech|cpu|1|RUNNING|cpu=2,mem=4000M,node=1
+"""
+JOBS = [
+    ('"big', 93_784, 172_800, "vision", 2, 8, 62.5 * 2**30, 1),
+    ("array", 630, None, "speech", 16, 64, 2**40, 2),
+    ("cpus", 7_200, 14_400, "speech", 0, 2, 4_000 * 2**20, 1),
+]
+
+
+def jobs_of(table):
+    return [
+        (row.name, row.duration, row.time_limit, row.queue, row.gpus, row.cpu, row.memory, row.nodes)
+        for row in table.rows
+    ]
+
+
+def only(*titles):
+    rows = [line.split("|") for line in OUTPUT.splitlines()]
+    return "".join("|".join(row[rows[0].index(title)] for title in titles) + "\n" for row in rows)
+
+
+@pytest.mark.parametrize(
+    "text", [OUTPUT, OUTPUT.replace("\n", "|\n"), OUTPUT * 2], ids=["parsable2", "parsable", "joined"]
+)
+def test_each_job_that_ran_counts_once_with_its_allocation(write, text):
+    assert jobs_of(read_job_table(write("week.txt", text))) == JOBS
+
+
+def test_what_is_not_replayed_as_it_ran_is_noted(write):
+    table = read_job_table(write("week.txt", OUTPUT))
+
+    assert {row.priority for row in table.rows} == {0}
+    assert table.notes == (
+        "left out: 3 jobs that never ran",
+        "1 job had not ended: the run time so far is used",
+        "Slurm's Priority is not used: all jobs have the same priority",
+    )
+
+
+def test_the_columns_that_messages_recommend_are_enough(write):
+    table = read_job_table(write("week.txt", only(*SACCT.split()[-1].split(","))))
+
+    assert [job[1:] for job in jobs_of(table)] == [job[1:] for job in JOBS]
+
+
+def test_start_and_end_stand_in_for_elapsed_and_the_partition_for_the_account(write):
+    table = read_job_table(write("week.txt", only("JobID", "Submit", "Start", "End", "Partition", "AllocTRES")))
+
+    assert [(row.name, row.duration, row.queue) for row in table.rows] == [
+        ("101", 93_784, "gpu"),
+        ("104_1", 630, "gpu"),
+    ]
+    assert table.notes == ("left out: 3 jobs that never ran", "left out: 1 job without an end or a run time")
+
+
+def test_raw_columns_are_seconds_and_minutes(write):
+    text = "JobIDRaw|Submit|ElapsedRaw|TimelimitRaw|ReqTRES\n7|1773475200|90|90|gres/gpu=1\n"
+
+    assert jobs_of(read_job_table(write("week.txt", text))) == [("7", 90, 5_400, "", 1, 0, 0, 0)]
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        (only("JobName", "Submit", "Elapsed", "AllocTRES"), r"line 3: column 1 \(JobName\): .* pass --allocations"),
+        (OUTPUT.replace("|cpus|", "|a|b|"), r"line 10: expected 12 cells .* leave that column out"),
+        (OUTPUT.replace("mem=1T", "mem=lots"), r'line 8: column 12 \(AllocTRES\): .* got "mem=lots"'),
+        (only("JobID", "Submit", "Elapsed"), "line 1: expected a column for the size"),
+        ("JobID           JobName  Partition\n------------ ---------- ----------\n", "fixed width: use `sacct"),
+    ],
+)
+def test_output_that_cannot_be_used_says_how_to_get_other(write, text, said):
+    with pytest.raises(UnusableInputError, match=said):
+        read_job_table(write("week.txt", text))
