@@ -81,8 +81,8 @@ fmt: sync ## rewrite what ruff can mend
 docs: sync ## build the manual into build/site; a broken link is an error
 	$(BIN)/mkdocs build --strict --site-dir build/site
 
-bench: control-plane ## measure speed beside kube-scheduler into the benchmarks page (15 minutes; ONLY=binds,decisions or ONLY=all)
-	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(BENCH)
+bench: $(if $(filter quality,$(ONLY)),sync,control-plane) ## measure speed into the benchmarks page (15 minutes; ONLY=binds,decisions or all), or schedules (ONLY=quality TRACES=folder)
+	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
 
 brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario and 20,000 histories
 	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \

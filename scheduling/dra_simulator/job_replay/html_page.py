@@ -78,7 +78,7 @@ def _page(table: JobTable, runs: Sequence[tuple[str, ReplayResult]], blocks: Seq
     yield f"<title>{title}</title>\n<style>{STYLE}</style>\n</head>\n<body>\n<h1>{title}</h1>"
     yield f'<p class="note">Simulated by dra-scheduler {__version__}.</p>'
     yield from (f'<p class="note">{_text(note)}</p>' for note in table.notes)
-    yield from map(_block, filter(None, blocks))
+    yield from (_block(block) for block in blocks if block != "")
     for plot in plots_of(runs):
         yield f"<figure>\n<figcaption><h2>{plot.title}</h2>{plot.caption}</figcaption>\n{plot.svg}</figure>"
     yield "</body>\n</html>\n"

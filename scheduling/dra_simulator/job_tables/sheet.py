@@ -52,7 +52,8 @@ class JobSheet:
 
     def __init__(self, text: str) -> None:
         lines = _lines_of(text)
-        first, self.separator, self._titles = _header_of(lines)
+        first, self.separator, titles = _header_of(lines)
+        self._titles: list[str] = titles
         self.notes: list[str] = []
         # sacct quotes nothing, so a quote in a job's name is a letter.
         is_plain = self.separator == "|" and '"' not in lines[first]

@@ -5,6 +5,7 @@ import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -25,6 +26,7 @@ from dra_bench import (
     page,
     planning,
     pod_rules,
+    quality,
     queue_shares,
     searches,
     startup,
@@ -89,8 +91,11 @@ ON_PAGE = (
     "planning",
 )
 """What is measured unless sections are named: a quarter of an hour on two cores."""
+QUALITY = "quality"
+"""Has several tables, and a line of its own for machine and commit, since it needs traces that not everyone has."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
-    "all": tuple(SECTIONS),
+    "all": (*SECTIONS, QUALITY),
+    QUALITY: (QUALITY,),
     "allocator": ("searches", "one-pod", "memory"),
     "gangs": ("gang-decisions", "gang-binds"),
     "victims": ("victim-decisions", "victim-binds"),
@@ -106,8 +111,10 @@ def main() -> int:
         if arguments.against:
             return _compare(arguments, results)
         _say(f"on {machine}")
-        sections = arguments.only or ON_PAGE
-        written = ON_PAGE if _takes_page(arguments, sections, machine) else ()
+        sections = [name for name in arguments.only or ON_PAGE if name != QUALITY]
+        if QUALITY in arguments.only:
+            results[QUALITY] = _run_quality(arguments, machine)
+        written = ON_PAGE if sections and _takes_page(arguments, sections, machine) else ()
         for name in sections:
             results[name] = _run(name, arguments, is_written=name in written)
     except (ControlPlaneError, OracleError, TimeoutError, RuntimeError) as error:
@@ -130,10 +137,14 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument(
         "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
     )
+    parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
     parser.add_argument("--no-page", action="store_true", help=f"leave {page.PAGE.name} as it is")
-    return parser.parse_args()
+    arguments = parser.parse_args()
+    if arguments.against and QUALITY in arguments.only:
+        parser.error("quality is compared with reference policies, not with another commit")
+    return arguments
 
 
 def names(text: str) -> tuple[str, ...]:
@@ -189,6 +200,18 @@ def _run(name: str, arguments: argparse.Namespace, *, is_written: bool) -> Seque
     if arguments.output == "table":
         _show(name, table)
     _say(f"{name}: measured in {time.monotonic() - started:.0f} s")
+    return measured
+
+
+def _run_quality(arguments: argparse.Namespace, machine: Machine) -> Sequence[Any]:
+    measured = quality.measure(lambda line: _say(f"{QUALITY}: {line}"), arguments.traces, arguments.size or 0)
+    tables = quality.tables(measured)
+    if arguments.traces and not (arguments.no_page or arguments.size):
+        page.write(page.QUALITY_MACHINE, f"{machine}.\n")
+        for mark, table in tables.items():
+            page.write(mark, table.markdown())
+    for mark, table in tables.items() if arguments.output == "table" else ():
+        _show(mark, table)
     return measured
 
 

@@ -21,6 +21,7 @@ TEAMS = {
 }
 """How many jobs each team has in the week, and how common each number of GPUs is."""
 BUSY_HOURS = [(4 if 8 <= hour % 24 < 19 else 1) * (3 if hour < 5 * 24 else 1) for hour in range(7 * 24)]
+NODES = 100
 LIMITS = (1, 4, 12, 24, 48)
 
 
@@ -47,7 +48,7 @@ def trickle() -> list[JobRow]:
     return [small[0], JobRow(name="gang", submit=60, duration=HOUR, gpus=32), *small[1:]]
 
 
-def mixed_pods(seed: int, nodes: int = 100) -> Arrivals:
+def mixed_pods(seed: int, nodes: int = NODES) -> Arrivals:
     """Return nodes of three makes, and pods that ask for no GPU, for a part of one, or for several."""
     makes = ((96, 384, 8, "large"), (64, 256, 2, "small"), (48, 256, 4, "medium"))
     machines = [

@@ -9,6 +9,7 @@ from dra_bench.machine import ROOT, Machine
 PAGE = ROOT / "docs/reference/benchmarks.md"
 MACHINE = "machine"
 """The marks around the one line that says where and on which commit everything was measured."""
+QUALITY_MACHINE = "quality-machine"
 NOT_MEASURED = "Not measured on this commit.\n"
 
 

@@ -1,0 +1,76 @@
+import math
+from pathlib import Path
+
+import pytest
+
+from dra_bench import generated_traces, quality, reference_policies, weeks
+from dra_bench.reference_policies import POLICIES
+from dra_simulator.job_tables.rows import JobRow
+
+HOUR = 3_600
+# On one node: half of it is busy for 10 s, the whole is wanted, and two small jobs follow, of which one ends in time.
+ROWS = [
+    JobRow(name=name, submit=submit, duration=duration, time_limit=duration, gpus=gpus)
+    for name, submit, duration, gpus in (("half", 0, 10, 4), ("whole", 1, 5, 8), ("short", 2, 8, 1), ("long", 3, 20, 1))
+]
+
+
+@pytest.mark.parametrize(
+    ("policy", "waits", "use"),
+    [
+        ("FIFO", (0, 9, 13, 12), 50),
+        ("first fit", (0, 22, 0, 0), 56.25),
+        ("reserve", (0, 9, 13, 12), 50),
+        ("EASY", (0, 9, 0, 12), 56.25),
+    ],
+)
+def test_a_reference_policy_lets_those_pass_that_its_name_says(policy, waits, use):
+    assert reference_policies.schedule(ROWS, 1, POLICIES[policy]) == reference_policies.Schedule(waits, use)
+
+
+def test_only_fifo_keeps_a_job_from_a_node_that_the_oldest_does_not_need():
+    rows = [JobRow(name=str(submit), submit=submit, duration=10, gpus=gpus) for submit, gpus in enumerate((6, 5, 8, 1))]
+
+    waits = {name: reference_policies.schedule(rows, 2, policy).waits[-1] for name, policy in POLICIES.items()}
+
+    assert [name for name, wait in waits.items() if wait] == ["FIFO"]
+
+
+def test_a_week_has_cut_run_times_rounded_limits_and_nodes_for_its_load():
+    sizes = ((0, 1, 1, "x"), (0, 1.5, 8, "a"), (10, 100, 16, "b"))
+    trace = [
+        JobRow(name="", submit=at * HOUR, duration=hours * HOUR, gpus=n, queue=team) for at, hours, n, team in sizes
+    ]
+
+    week = weeks.week_of(trace, 1, queues=True)
+
+    assert [(row.duration / HOUR, row.time_limit / HOUR) for row in week.rows] == [(1.5, 4), (48, 48)]
+    assert week.nodes == round((1.5 * 8 + 48 * 16) / 10 / 8 / 0.9) == 11
+    assert [one["spec"]["resources"]["gpu"]["quota"] for one in weeks.cluster_of(week) if one["kind"] == "Queue"] == [
+        1,
+        86,
+    ]
+
+
+def test_the_table_of_the_manual_is_the_generated_one():
+    assert generated_traces.EXAMPLE.read_text() == "".join(generated_traces.example_lines())
+
+
+def test_a_folder_without_the_traces_is_refused_with_their_sources(tmp_path: Path):
+    said = []
+
+    with pytest.raises(RuntimeError, match=r"has no alibaba-nodes\.csv"):
+        quality.measure(said.append, tmp_path)
+
+    assert "ASPLOS" in "".join(said)
+
+
+def test_each_experiment_on_the_generated_traces_ends_in_a_table():
+    chosen = [one for one in quality.generated_experiments(3) if one.name != "trickle"]
+
+    tables = quality.tables([result for one in chosen for result in one.run()])
+
+    assert [row[1] for row in tables["quality-waits"].rows] == [*POLICIES, weeks.OURS]
+    assert [row[1] for row in tables["quality-queues"].rows] == [weeks.OURS]
+    assert [row[1] for row in tables["quality-starts"].rows] == ["exact", "limits"]
+    assert all(math.isfinite(float(row[1].split()[0])) for row in tables["quality-packing"].rows[:3])

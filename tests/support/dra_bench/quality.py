@@ -1,0 +1,154 @@
+"""`make bench ONLY=quality`: packing, waits, evictions and expected starts, beside reference policies."""
+
+import os
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ProcessPoolExecutor, as_completed
+from functools import partial
+from multiprocessing import get_context
+from pathlib import Path
+from typing import NamedTuple
+
+import msgspec
+
+from dra_bench import generated_traces, packing, packing_policies, start_estimates, weeks
+from dra_bench.packing import Packed
+from dra_bench.packing_trace import VARIANTS, arrivals_of
+from dra_bench.reference_policies import POLICIES
+from dra_bench.report import Say, Table
+from dra_bench.start_estimates import Estimates
+from dra_bench.weeks import TRACE, Figures, Week, figures_of, objects_of, rows_of, week_of
+from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_simulator.job_replay.player import play
+from dra_simulator.problems import UnusableInputError
+
+MARKS = ("quality-packing", "quality-waits", "quality-queues", "quality-starts")
+"""The places of the tables in the page."""
+WEEKS = (2201, 9401, 3898)
+"""The first rows of a hard, a middling and a mild week."""
+FILES = ("alibaba-nodes.csv", *(f"alibaba-pods-{variant}.csv" for variant in VARIANTS), TRACE)
+SOURCES = (
+    "The project does not contain the public traces. Put them into a folder, and name it by TRACES=folder:",
+    "  Alibaba 2023 (Weng et al., USENIX ATC 2023; Apache-2.0): data/csv of",
+    "  https://github.com/hkust-adsl/kubernetes-scheduler-simulator",
+    "    openb_node_list_gpu_node.csv as alibaba-nodes.csv",
+    f"    openb_pod_list_NAME.csv as alibaba-pods-NAME.csv, for {', '.join(VARIANTS)}",
+    "  Microsoft ITP 2021 (ElasticFlow, ASPLOS 2023; MIT): data/raw-traces.tar.gz of",
+    "  https://github.com/microsoft/elasticflow-traces",
+    f"    clusters 01, 02, 03 and 06 as one file {TRACE}, with a column `team` that names the cluster",
+)
+
+
+class Played(msgspec.Struct, frozen=True):
+    """What each policy made of one week."""
+
+    week: str
+    has_queues: bool
+    figures: tuple[Figures, ...]
+
+
+Result = Packed | Played | Estimates
+
+
+class Experiment(NamedTuple):
+    """A piece of work for one process."""
+
+    name: str
+    run: Callable[[], Sequence[Result]]
+
+
+def measure(say: Say, traces: Path | None = None, size: int = 0) -> list[Result]:
+    """Measure on the public traces in a folder, or else on generated ones, on all cores. Raises `RuntimeError`.
+
+    With a `size`, packing has only so many nodes, and a week four jobs for each of them.
+    """
+    missing = [name for name in FILES if traces and not (traces / name).is_file()]
+    for line in SOURCES if missing or not traces else ():
+        say(line)
+    if missing:
+        raise RuntimeError(f"{traces} has no {', '.join(missing)}")
+    if not traces:
+        say("measuring on generated traces, which leaves the page as it is")
+    try:
+        experiments = list(_public(traces, size) if traces else generated_experiments(size))
+    except UnusableInputError as error:
+        raise RuntimeError(str(error)) from error
+    with ProcessPoolExecutor(os.cpu_count(), get_context("spawn")) as pool:
+        running = {pool.submit(one.run): one.name for one in experiments}
+        try:
+            for done, future in enumerate(as_completed(running), start=1):
+                future.result()
+                say(f"{done} of {len(running)}: {running[future]}")
+        finally:
+            pool.shutdown(cancel_futures=True)
+    return [result for future in running for result in future.result()]
+
+
+def tables(results: Sequence[Result]) -> dict[str, Table]:
+    """Return the table for each of `MARKS`."""
+    played = [one for one in results if isinstance(one, Played)]
+    made = (
+        packing.table([one for one in results if isinstance(one, Packed)]),
+        _weeks([one for one in played if not one.has_queues]),
+        _weeks([one for one in played if one.has_queues]),
+        start_estimates.table([one for one in results if isinstance(one, Estimates)]),
+    )
+    return dict(zip(MARKS, made, strict=True))
+
+
+def _public(folder: Path, size: int) -> Iterator[Experiment]:
+    trace = rows_of(folder / TRACE)
+    if len(trace) < max(WEEKS) + weeks.JOBS:
+        raise RuntimeError(f"expected {max(WEEKS) + weeks.JOBS:,} jobs or more in {TRACE}, got {len(trace):,}")
+    for row in WEEKS:
+        yield from _of_week(f"row {row}", partial(week_of, trace, row, 4 * size or weeks.JOBS))
+    yield _trickle()
+    for variant in VARIANTS:
+        for seed in packing.SEEDS:
+            draw = partial(arrivals_of, folder, variant, seed, size)
+            yield Experiment(f"packing of {variant}, seed {seed}", partial(_packed, draw, variant, seed))
+
+
+def generated_experiments(size: int) -> Iterator[Experiment]:
+    """Yield what is measured without the public traces."""
+    yield from _of_week("generated", partial(week_of, rows_of(generated_traces.EXAMPLE), 0, 4 * size or weeks.JOBS))
+    yield _trickle()
+    for seed in packing.SEEDS:
+        draw = partial(generated_traces.mixed_pods, seed, size or generated_traces.NODES)
+        yield Experiment(f"packing, seed {seed}", partial(_packed, draw, "generated", seed))
+
+
+def _of_week(name: str, make: Callable[..., Week]) -> Iterator[Experiment]:
+    plain = make()
+    yield Experiment(f"{name}, with queues", partial(_played, name, make(queues=True), ()))
+    yield Experiment(f"{name}, without queues", partial(_played, name, plain, tuple(POLICIES)))
+    for is_exact in (True, False):
+        yield Experiment(f"{name}, expected starts", partial(_estimated, name, plain, is_exact=is_exact))
+
+
+def _trickle() -> Experiment:
+    week = week_of(generated_traces.trickle(), 0, nodes=4)
+    return Experiment("trickle", partial(_played, "trickle", week, tuple(POLICIES)))
+
+
+def _packed(draw: Callable[[], packing.Arrivals], variant: str, seed: int) -> list[Packed]:
+    return list(packing.experiment(draw(), variant, seed, (DEFAULT_SETTINGS.profile, *packing_policies.POLICIES)))
+
+
+def _played(name: str, week: Week, policies: Sequence[str]) -> list[Played]:
+    figures = (*(weeks.reference(week, policy) for policy in policies), figures_of(play(week.rows, objects_of(week))))
+    return [Played(f"{name}, {week.nodes} nodes", any(row.queue for row in week.rows), figures)]
+
+
+def _estimated(name: str, week: Week, *, is_exact: bool) -> list[Estimates]:
+    return [start_estimates.estimates(week, name.removeprefix("row "), is_exact=is_exact)]
+
+
+def _weeks(played: Sequence[Played]) -> Table:
+    rows = [
+        ("" if number else one.week, *weeks.cells(figures))
+        for one in played
+        for number, figures in enumerate(one.figures)
+    ]
+    columns = [one for one in zip(("week", *weeks.COLUMNS), *rows, strict=True) if any(one[1:])]
+    header, *filled = zip(*columns, strict=True)
+    return Table(header, tuple(filled))
