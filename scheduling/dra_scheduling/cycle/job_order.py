@@ -47,17 +47,13 @@ class JobOrder:
         `decided` are the UIDs of the pods that have an outcome by now, such as the gang of an earlier pod.
         """
         if not (self._ready or _has_queues_or_groups(self._cluster)):
-            batch = iter(in_turn(self._cluster, self._queue.take(now, limit), self._queue.arrival))
-            try:
-                yield from batch
-            finally:
-                self._queue.put_back(batch, now)
+            yield from self._in_batch(now, limit)
             return
         if len(self._touched) > len(self._queue) + len(self._cluster.queues):
             # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
             self._touched.clear()
             self._serving = None
-        self._positions, self._refused_early = JobPositions(self._cluster, self._arrival), set()
+        self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), set()
         self._sort_in(now)
         for heap in self._heaps_in_order(decided):
             turn, _, entry = heapq.heappop(heap)
@@ -69,11 +65,21 @@ class JobOrder:
                 self._refused_early.add(turn.queue)
             else:
                 limit -= 1
-            if limit <= 0 or not self._queue.depth.ready:
+            if limit <= 0 or not self._queue.ready:
                 return
 
-    def _arrival(self, pod: Pod) -> float:
-        return self._queue.arrival(pod) if pod.metadata.uid in self._queue else 0.0
+    def _in_batch(self, now: float, limit: int) -> Iterator[Pod]:
+        queue = self._queue
+        batch = in_turn(self._cluster, queue.take(now, limit), queue.arrival)[::-1]
+        try:
+            while batch and limit:
+                ready, limit = queue.ready, limit - 1
+                yield batch.pop()
+                if queue.ready > ready:
+                    # The next of a set of equal jobs may rank before the rest.
+                    batch = in_turn(self._cluster, (*batch, *queue.take(now, queue.ready - ready)), queue.arrival)[::-1]
+        finally:
+            queue.put_back(reversed(batch), now)
 
     def _sort_in(self, now: float) -> None:
         for entry in self._queue.hand_over(now):
@@ -92,7 +98,7 @@ class JobOrder:
         """Yield the heap whose first pod is next."""
         while heap := self._settled(self._ready, NO_QUEUE, decided):
             yield heap
-        if not self._queue.depth.ready or not self._ready:
+        if not self._queue.ready or not self._ready:
             return
         if len(self._ready) == 1 and self._delayed.keys() <= self._ready.keys():
             (only,) = self._ready

@@ -14,6 +14,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
+from dra_scheduling.cycle.equal_jobs import EqualJobs
 from dra_scheduling.cycle.forced_deletions import CooldownHolds
 from dra_scheduling.cycle.group_releases import GroupReleases
 from dra_scheduling.cycle.hold_remarks import held_place_remark, reservation_remark, with_remark
@@ -60,6 +61,7 @@ class JobTurns:
         self._deadlines, self._reporter = deadlines, reporter
         self._reservations = reservations
         self._order = JobOrder(cluster, pods.queue)
+        self._equal = EqualJobs(cluster, pods.queue, preemption, has_plans=provisioner is not None)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
         self._lent = NOTHING_LENT
@@ -106,12 +108,14 @@ class JobTurns:
         if self._promises.end_mere_waits(now):
             self.refused.clear()
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
+        self._equal.wake(now)
         outcomes: dict[str, Outcome] = {}
         spent = 0
         with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
-                if pod.metadata.uid not in outcomes:
+                if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
+                    self._equal.follow_holds(now)
                 if spent >= steps:
                     break
         orders = () if self._both is None else self._both.orders(now)
@@ -119,7 +123,8 @@ class JobTurns:
             outcomes.pop(nominated.pod.metadata.uid, None)
             self._settle(nominated, now)
             self._reservations.note(nominated, now)
-        decisions = decided(*self._considered(outcomes.values(), now))
+        told = self._considered(outcomes.values(), now)
+        decisions = decided(*told, *self._equal.retold(told))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
     def _completed(self, decisions: Decisions) -> Decisions:
@@ -139,6 +144,7 @@ class JobTurns:
             else:
                 self._lent = NOTHING_LENT
                 found, steps = self._decide(pods, budget, now)
+            self._equal.after_turn(pod, found, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)

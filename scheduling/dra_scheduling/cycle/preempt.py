@@ -16,12 +16,14 @@ from dra_scheduling.cycle.messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
+from dra_scheduling.jobs.job import Job
 from dra_scheduling.state.assignments import Outcome, Refused
-from dra_scheduling.victims.actions import SearchResult, find_victims
+from dra_scheduling.victims.actions import SearchResult, find_victims, rights_of
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.last_check import ForJob, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.rights import BEING_BOUND
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import Victims
@@ -68,13 +70,22 @@ class Preemption(LoopPart):
         """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
         cluster, jobs = self._cluster, self._cluster.jobs
         lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
-        has_ranks = cluster.queues or any(jobs) or jobs.job_of(outcome.pod).priority > lowest
+        job = jobs.job_of(outcome.pod)
         return bool(
-            has_ranks
+            (cluster.queues or any(jobs) or job.priority > lowest)
             and self.settings.mode is not EvictionMode.OFF
             and outcome.wake & (RELEASED | ClusterEvent.DOMAINS)
             and not is_tied_to_plan(outcome)
+            and (cluster.queues or self._has_cause(job))
         )
+
+    def has_rights(self, preemptor: Preemptor) -> bool:
+        """Whether a search could find victims, judged by queues and priorities alone."""
+        if self.settings.mode is EvictionMode.OFF or preemptor.never_preempts:
+            return False
+        self.occupants.refresh()
+        found = (one for one in rights_of(self.occupants, preemptor, self.settings) if one.is_relevant)
+        return any(not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) for one in found)
 
     def search(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
         """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
@@ -108,6 +119,16 @@ class Preemption(LoopPart):
         self.promises.retries[refused[0].pod.metadata.uid] = end
         why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
         return [replace(one, message=f"{one.message}; {why}") for one in refused]
+
+    def _has_cause(self, job: Job) -> bool:
+        """Whether a search can say anything without queues: of lower pods, terminating ones, or idle claims."""
+        cluster = self._cluster
+        if cluster.claims.of_groups or job.key in cluster.reached_minimums:
+            return True
+        if job.is_gang and cluster.jobs.tally(job).bound:
+            return True
+        self.occupants.refresh()
+        return any(one.priority < job.priority for one in self.occupants.standings)
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:

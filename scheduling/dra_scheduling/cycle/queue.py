@@ -2,12 +2,14 @@
 
 A pod that was refused waits for the kinds of change that its refusal names (`ClusterEvent`), a pod whose bind failed
 for the end of its backoff, and every waiting pod for a slow safety net as well. All work is in proportion to the pods
-that change state. Times are seconds on one clock of the caller's, which is passed in.
+that change state. Pods with a seat among equal jobs (`sets`) are woken by `equal_jobs` instead.
+Times are seconds on one clock of the caller's, which is passed in.
 """
 
 import heapq
 from collections.abc import Iterable, Iterator
 from copy import copy
+from math import inf
 from typing import TypeVar
 
 import msgspec
@@ -16,14 +18,16 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.cycle.order import Turn
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
+from dra_scheduling.cycle.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.time_terms import time_terms
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod, claim_keys
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
 
 FIRST_BACKOFF = 1.0
 LONGEST_BACKOFF = 300.0
@@ -35,6 +39,7 @@ PROMPT_TRIES = 5
 RETRY_INTERVAL = 1.0
 # A pod with a node on its way takes what becomes free elsewhere, but need not be quick about it.
 NOMINATED_INTERVAL = 5.0
+
 
 K = TypeVar("K")
 Claim = ResourceClaim | PersistentVolumeClaim
@@ -67,6 +72,7 @@ class SchedulingQueue:
         "_ready",
         "_tickets",
         "_timers",
+        "sets",
         "touched_queues",
     )
 
@@ -84,6 +90,8 @@ class SchedulingQueue:
         self.touched_queues: set[str] = set()
         """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
         self._restore(state)
+        self.sets = WaitingSets(state.sets, list(self._entries.values()))
+        self.sets.change, self.sets.new_terms = state.change, state.new_terms
 
     def __len__(self) -> int:
         return len(self._entries)
@@ -96,6 +104,15 @@ class SchedulingQueue:
         """How many pods are ready, wait for a change, or are held back after a failure."""
         counts = self._counts
         return Depth(ready=counts[EntryState.READY], waiting=counts[EntryState.WAITING], held=counts[EntryState.HELD])
+
+    @property
+    def ready(self) -> int:
+        """How many pods are ready."""
+        return self._counts[EntryState.READY]
+
+    def entry(self, pod: Pod) -> QueueEntry | None:
+        """Return what is known of a pod."""
+        return self._entries.get(pod.metadata.uid)
 
     def offer(self, pod: Pod, now: float) -> None:
         """Take note of a pending pod. It is ready unless it is known and has not changed in what a decision reads."""
@@ -111,12 +128,14 @@ class SchedulingQueue:
             elif entry.state is not EntryState.TAKEN and _read_by_decisions(before) == _read_by_decisions(pod):
                 return
             entry.tries = 0
+            self._single_out(entry)
         self._make_ready(uid, entry, now)
 
     def withdraw(self, uid: str) -> None:
         """Take a pod out that is not pending at present; its failures are remembered."""
         entry = self._entries.pop(uid, None)
         if entry is not None:
+            self._single_out(entry)
             self._leave(uid, entry)
             self._counts[entry.state] -= 1
 
@@ -131,17 +150,21 @@ class SchedulingQueue:
         `states` are the changed object as it was and as it is. If that is a claim, `ClusterEvent.CLAIMS` is for the
         pods that name it, for the one whose special claim it is, and for no others.
         """
+        if not change:
+            return
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
+                self._single_out(self._entries[uid])
                 self._let_try(uid, self._entries[uid], now)
+        self.sets.note(change, is_of_object=bool(states))
         for mask in [mask for mask in self._by_wake if mask & change]:
             for uid in list(self._by_wake[mask]):
                 self._let_try(uid, self._entries[uid], now)
 
     def has_waiting(self, change: ClusterEvent) -> bool:
         """Whether any pod waits for a change of these kinds."""
-        return bool(self._by_wake) and any(mask & change for mask in self._by_wake)
+        return bool(self.sets) or any(mask & change for mask in self._by_wake)
 
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""
@@ -154,18 +177,43 @@ class SchedulingQueue:
         """Make those of the pods ready that wait for a change."""
         for pod in pods:
             entry = self._entries.get(pod.metadata.uid)
+            if entry is not None:
+                self._single_out(entry)
             if entry is not None and entry.state is EntryState.WAITING:
                 self._let_try(pod.metadata.uid, entry, now)
+
+    def rouse(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
+        """Give the first pod of a set a turn, if it waits. It keeps its seat."""
+        if entry.state is EntryState.WAITING:
+            (self._make_ready if at_once else self._let_try)(entry.uid, entry, now)
+
+    def lull(self, entry: QueueEntry) -> None:
+        """Let a pod with a seat wait on without the turn that it was to have."""
+        self._enter(entry.uid, entry, EntryState.WAITING)
+        self._wait_for(entry, entry.wake)
+
+    def unseat(self, entry: QueueEntry) -> None:
+        """Take the pod's job out of its set. Nothing else would wake its pods, so they are due a turn."""
+        for one in self.sets.leave(entry.seat) if entry.seat is not None else ():
+            if one.state is EntryState.WAITING:
+                self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one.uid, one)
 
     def retry_at(self, uid: str, when: float) -> None:
         """Make a pod that waits for a change ready at that time at the latest."""
         entry = self._entries.get(uid)
-        if entry is not None and entry.state is EntryState.WAITING:
+        if entry is not None and (equal := self.sets.of(entry)) is not None:
+            equal.terms.due = min(equal.terms.due, when)
+        elif entry is not None and entry.state is EntryState.WAITING:
             self._set_timer(when, uid, entry)
 
     def arrival(self, pod: Pod) -> float:
         """Return when a pod of the queue entered it."""
         return self._entries[pod.metadata.uid].arrived
+
+    def arrival_or_zero(self, pod: Pod) -> float:
+        """Return when a pod entered the queue, 0 if it is not there."""
+        entry = self._entries.get(pod.metadata.uid)
+        return 0.0 if entry is None else entry.arrived
 
     def may_try(self, pod: Pod) -> bool:
         """Whether the pod is in the queue and not backing off."""
@@ -199,18 +247,22 @@ class SchedulingQueue:
         if isinstance(outcome, Assignment):
             self.withdraw(uid)
             return
+        if not isinstance(outcome, Unschedulable):
+            self._single_out(entry)
         # First, since a member of a gang may still be listed under what it waited for.
         self._enter(uid, entry, EntryState.WAITING)
-        entry.wake, entry.settled, entry.is_due = outcome.wake, now, False
+        entry.settled = now
         entry.tries += 1
         entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
         pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
-        entry.claims = _claims_of(entry.pod) if entry.wake & ClusterEvent.CLAIMS else ()
         entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
         entry.is_nominated = bool(entry.node_claim)
         entry.place = outcome.place if isinstance(outcome, Nominated) else 0
-        self._list(uid, entry)
-        self._set_timer(now + pause, uid, entry)
+        if entry.seat is None:
+            self._wait_for(entry, outcome.wake)
+            self._set_timer(now + pause, uid, entry)
+        else:
+            self._wait_for(entry, outcome.wake & ClusterEvent.CLAIMS)
 
     def take(self, now: float, limit: int) -> tuple[Pod, ...]:
         """Return at most `limit` ready pods in the order in which they are to be decided; each must be settled."""
@@ -257,6 +309,9 @@ class SchedulingQueue:
             entries=tuple(map(copy, self._entries.values())),
             timers=tuple(sorted(timers)),
             failures=dict(self._failures),
+            sets=self.sets.state,
+            change=self.sets.change,
+            new_terms=self.sets.new_terms,
         )
 
     def next_time(self) -> float | None:
@@ -265,7 +320,8 @@ class SchedulingQueue:
             return 0.0
         while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
             heapq.heappop(self._timers)
-        return self._timers[0][0] if self._timers else None
+        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time())
+        return first if first < inf else None
 
     def _restore(self, state: QueueState) -> None:
         for one in state.entries:
@@ -281,6 +337,17 @@ class SchedulingQueue:
                 self._note_delay(uid, entry)
         for when, uid in state.timers:
             heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
+
+    def _single_out(self, entry: QueueEntry) -> None:
+        """Take a job out of its set because of a change of its own. The turn that it was to have is the next one's."""
+        if entry.seat is not None:
+            self.unseat(entry)
+            self.sets.note(ClusterEvent.VICTIMS)
+
+    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent) -> None:
+        entry.wake, entry.is_due = wake, False
+        entry.claims = _claims_of(entry.pod) if wake & ClusterEvent.CLAIMS else ()
+        self._list(entry.uid, entry)
 
     def _list(self, uid: str, entry: QueueEntry) -> None:
         """Let the changes that a waiting pod waits for find it."""
@@ -342,6 +409,7 @@ class SchedulingQueue:
                 heapq.heapify(self._ready)
 
     def _hold(self, uid: str, entry: QueueEntry, until: float) -> None:
+        self._single_out(entry)
         self._enter(uid, entry, EntryState.HELD)
         self._set_timer(until, uid, entry)
 
@@ -385,4 +453,5 @@ def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
 def _read_by_decisions(pod: Pod) -> object:
     meta, status = pod.metadata, pod.status
     claims = status.resource_claim_statuses, status.extended_resource_claim_status
-    return pod.spec, meta.labels, meta.annotations.get(POD_GROUP_ANNOTATION), OwnerTerms.of(meta), claims
+    terms = meta.annotations.get(POD_GROUP_ANNOTATION), OwnerTerms.of(meta), time_terms(meta.annotations).estimate
+    return pod.spec, meta.labels, terms, claims

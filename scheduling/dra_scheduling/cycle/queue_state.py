@@ -1,6 +1,8 @@
 """What the queue remembers: its entries and the pods whose binds have failed."""
 
+from copy import copy
 from enum import Enum
+from typing import NamedTuple
 
 import msgspec
 
@@ -31,6 +33,42 @@ class BindFailures(Value, frozen=True, kw_only=True):
 NO_FAILURES = BindFailures()
 
 
+class Likeness(NamedTuple):
+    """Digests of what equal jobs have in common. `is_own` if only pods of one job can have it."""
+
+    pods: str
+    terms: str
+    run_time: str
+    is_own: bool
+
+
+class SetSeat(NamedTuple):
+    """The place of a job among equal ones. `first` is the UID of its first pod; places may be held for `owners`."""
+
+    likeness: Likeness
+    turn: JobTurn
+    first: str
+    owners: tuple[tuple[str, str, str], ...]
+
+
+class SetTerms(msgspec.Struct, kw_only=True):
+    """What a set of equal jobs was last refused for, when all of them were told, and when the first is `due` a turn."""
+
+    wake: ClusterEvent = ClusterEvent.NOTHING
+    reasons: tuple[str, ...] = ()
+    reserving: tuple[tuple[str, str, str], ...] = ()
+    """The jobs that had a reservation then."""
+    knows_holds: bool = False
+    """Whether places or devices were held then."""
+    told_at: float = 0.0
+    due: float = 0.0
+    is_owed_turn: bool = False
+
+    def copy(self) -> "SetTerms":
+        """Return terms that do not follow these."""
+        return copy(self)
+
+
 class QueueEntry(msgspec.Struct, kw_only=True):
     """A pod of the queue, and what it waits for."""
 
@@ -50,6 +88,12 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     """Where `JobOrder` has sorted it in since it last became ready."""
     ticket: int = 0
     """What lies in a heap counts only while it carries the entry's present ticket."""
+    seat: SetSeat | None = None
+
+    @property
+    def uid(self) -> str:
+        """The UID of the pod."""
+        return self.pod.metadata.uid
 
     @property
     def turn(self) -> Turn:
@@ -63,3 +107,7 @@ class QueueState(Value, frozen=True, kw_only=True):
     entries: tuple[QueueEntry, ...] = ()
     timers: tuple[tuple[float, str], ...] = ()
     failures: dict[str, BindFailures] = msgspec.field(default_factory=dict)
+    sets: tuple[tuple[Likeness, SetTerms], ...] = ()
+    change: ClusterEvent = ClusterEvent.NOTHING
+    """What has happened since the sets were last looked at."""
+    new_terms: ClusterEvent = ClusterEvent.NOTHING

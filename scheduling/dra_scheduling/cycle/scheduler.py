@@ -311,7 +311,7 @@ class Scheduler:
             return NO_DECISIONS
         self._let_in(call.now)
         is_planning = self._provisioner is not None and bool(self._provisioner.depth)
-        is_quiet = not self._pods.queue.depth.ready and not is_planning
+        is_quiet = not (self._pods.queue.ready or self._pods.queue.sets.is_stirred or is_planning)
         return Decisions(disruption=self._disruptor.steps(call.now, self._vanished.awaited, is_quiet=is_quiet))
 
     def _advance(self, now: float) -> None:

@@ -267,6 +267,13 @@ class PodClassCache:
             self._make_room()
         return pod_class
 
+    def lasting_key(self, pod: Pod, resolved: ResolvedClaims) -> tuple[bytes, ...]:
+        """Return what the rules of single nodes read of a pod, without the limits and holds that come and go."""
+        view = self._rulebook.view
+        return _key(
+            pod, resolved, self._local_rules, RuleView(view.topology, view.volumes, view.images, lambda _: None)
+        )
+
     def rule_refusal(self, pod: Pod) -> Refusal | None:
         """Return why a rule refuses the pod for all hosts, ignoring its claims."""
         return prepare(self._rulebook.rules, BarePod(pod), self._rulebook.view).refusal

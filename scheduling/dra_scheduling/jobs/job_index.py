@@ -69,7 +69,7 @@ class JobIndex:
 
     def __init__(self, placements: Commitments, grouping: Grouping = Grouping.SNAPSHOT) -> None:
         self._grouping = grouping
-        self._owners = OwnerIndex(self._keep_queues, placements.touch_nodes_of)
+        self._owners = OwnerIndex(self._keep_queues, self._retimed)
         self.kept_queues = KeptQueues()
         self._lives = WorkloadLives(awaits_confirmation=grouping is Grouping.WATCHED)
         self._siblings = Siblings()
@@ -143,6 +143,10 @@ class JobIndex:
     def members(self, job: Job) -> list[Pod]:
         """Return the job's pods in any state, in scheduling order."""
         return self._pods(self._keys(job))
+
+    def size(self, job: Job) -> int:
+        """Return the number of the job's pods in any state."""
+        return len(self._keys(job))
 
     def placed(self, job: Job) -> list[Pod]:
         """Return the members that are bound or being bound, and neither terminating nor finished."""
@@ -348,8 +352,16 @@ class JobIndex:
         before = exchange(self.groups, key, group)
         old, new = (time_terms(one.metadata.annotations if one else {}) for one in (before, group))
         if old != new:
-            self._placements.touch_nodes_of(self._members.get(key, ()))
+            self._retimed(self._members.get(key, ()))
         return before
+
+    def _retimed(self, keys: Iterable[ObjectKey]) -> None:
+        """Follow new run times. A pod that waits may end in time for reserved room now."""
+        pods, placements = self._pods(keys), self._placements
+        placements.touch_nodes_of(pod.key for pod in pods)
+        waiting = [pod for pod in pods if not (pod.spec.node_name or placements.takes_room(pod.metadata.uid))]
+        for watcher in self.watchers if waiting else ():
+            watcher(waiting)
 
     def _set_batch_job(self, key: ObjectKey, job: BatchJob | None) -> None:
         self._lived(self._lives.set_batch_job(key, job), is_by_job=True)
