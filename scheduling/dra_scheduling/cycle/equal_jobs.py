@@ -13,7 +13,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.likenesses import likeness_of, owners_of, told_to
 from dra_scheduling.cycle.order import JobPositions
 from dra_scheduling.cycle.preempt import Preemption
-from dra_scheduling.cycle.queue import SAFETY_NET, SchedulingQueue
+from dra_scheduling.cycle.queue import PROMPT_TRIES, SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.queue_state import EntryState, Likeness, QueueEntry, SetSeat
 from dra_scheduling.cycle.start_chances import Chance, StartChances
 from dra_scheduling.cycle.waiting_sets import WaitingSet
@@ -69,8 +69,7 @@ class EqualJobs:
     def passes_over(self, pod: Pod) -> bool:
         """Let a pod that was taken wait on if earlier jobs have used up its chance; return whether it does."""
         entry = self._queue.entry(pod) if self._sets else None
-        equal = entry and self._sets.of(entry)
-        if entry is None or equal is None or not self._is_hopeless(equal):
+        if entry is None or (equal := self._sets.of(entry)) is None or not self._is_hopeless(equal):
             return False
         self._queue.lull(entry)
         # What this one has lost, the others have mostly lost too.
@@ -114,8 +113,7 @@ class EqualJobs:
 
     def _told_like(self, outcome: Unschedulable, told: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
         entry, job_of = self._queue.entry(outcome.pod), self._cluster.jobs.job_of
-        equal = entry and self._sets.of(entry)
-        if entry is None or entry.seat is None or equal is None:
+        if entry is None or entry.seat is None or (equal := self._sets.of(entry)) is None:
             return
         job, own = job_of(outcome.pod), [one.pod for one in equal.jobs[entry.seat.first]]
         for uid, entries in equal.jobs.items():
@@ -167,8 +165,8 @@ class EqualJobs:
         if (chance := self._chance(equal)) is Chance.ROOM:
             self._queue.rouse(first[0], now, at_once=True)
         elif chance or equal.terms.is_owed_turn:
-            # The turn of any member is that of the gang, and the one with the fewest tries has it soonest.
-            self._queue.rouse(min(first, key=lambda one: one.tries), now, at_once=False)
+            # The turn of any member is that of the gang, and one with few tries need not pause.
+            self._queue.rouse(min(first, key=lambda one: one.tries >= PROMPT_TRIES), now, at_once=False)
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""

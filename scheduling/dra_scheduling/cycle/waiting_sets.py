@@ -8,6 +8,7 @@ from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cycle.order import JobTurn
 from dra_scheduling.cycle.queue_state import Likeness, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.jobs.membership import member_rank
 
 MOST_SETS = 256
 """Every release costs a look at each set. Jobs of further kinds wait by themselves."""
@@ -115,7 +116,7 @@ class WaitingSets:
             entry.seat = seat
         for owner in seat.owners:
             move_member(self._by_owner, (seat.likeness, seat.first), None, owner)
-        found.add(seat, sorted(entries, key=lambda one: (one.uid != seat.first, one.uid)))
+        found.add(seat, sorted(entries, key=lambda one: (one.uid != seat.first, member_rank(one.pod))))
         return found
 
     def leave(self, seat: SetSeat) -> list[QueueEntry]:
