@@ -70,7 +70,7 @@ def _survey(
     if node_devices is None:
         if not query.learn(reached, is_late):
             return Exhausted(refusal=not_in_time([asks[0] for asks in query.asks]), steps=0, is_late=True), None
-        node_devices = query.node_devices(reached, ledger)
+        node_devices = query.node_devices(reached, ledger, once=True)
     if node_devices is None:
         return choose(query, SearchSpace(reached, ledger), budget, is_late=is_late), None
     found = query.known(node_devices)

@@ -123,8 +123,7 @@ def _sums(trial: AttemptState, demands: Sequence[Demand]) -> AttributeConflict |
         if proof is not None:
             refusal = counters_short([asks[index] for index in proof.demands], proof)
             return AttributeConflict(proof.demands, refusal, _drawing(trial, proof), proof.left)
-    # A lone request takes one share of a device at most, and all of its candidates have room for one.
-    if board.shareable and len(demands) > 1:
+    if board.shareable:
         short = capacity_shortage(demands, [ask.alternative.wish for ask in asks], board)
         if short is not None:
             members, capacity = short
@@ -219,8 +218,6 @@ def _capacity_rules(
         reached |= demands[place].candidates
     for constraint in _counter_rules(trial, reached):
         yield constraint, normal
-    if len(trial.frame.asks) == 1 and not trial.rules and not trial.sheet.drawers and not trial.sheet.companies:
-        return
     wish_at = {place: trial.frame.asks[part[place]].alternative.wish for place in normal}
     wishes = {wish: demands[place].candidates for place, wish in wish_at.items()}
     for wish, shares in share_rules(trial.board, wishes).items():

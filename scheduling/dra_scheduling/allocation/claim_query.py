@@ -48,6 +48,7 @@ class ClaimQuery:
         "is_plain",
         "lone",
         "on_nodes",
+        "own_interest",
         "rules",
         "wishes",
     )
@@ -68,6 +69,10 @@ class ClaimQuery:
         """Whether each request is for a number of devices, without alternatives and constraints."""
         self.lone = self.wishes[0] if self.is_plain and len(everyone) == 1 else None
         """The wish of the only request of a plain query. It takes one share of a device at most."""
+        self.own_interest = self.claim_interest
+        """What one search reads. Several copies of the claims would read more: how much room devices have left."""
+        if self.lone is not None and not self.claim_interest.wants_taken and not self.attributes:
+            self.own_interest = claim_interest(self.wishes, (), wants_taken=False, is_lone=True)
         self.on_nodes = NodeAnswers()
         self._frames: dict[tuple[int, ...], RequestFrame] = {}
         self._answers: dict[Hashable, Answer] = {}
@@ -90,22 +95,25 @@ class ClaimQuery:
         return all(learn(pool, self.wishes, pace) for pool in pools)
 
     def cached_node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
-        """Return what a search for this sees of a node, None where that takes an evaluation to know."""
+        """Return what one search for this sees of a node, None where that takes an evaluation to know."""
         signatures: list[PoolSignature] = []
         for pool in pools:
-            signature = pool.cached_signature(self.claim_interest, ledger)
+            signature = pool.cached_signature(self.own_interest, ledger)
             if signature is None or pool.pool.problem is not None:
                 return None
             signatures.append(signature)
         return self._node_devices_of(signatures)
 
-    def node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
-        """Return what a search for this sees of a node, None where that would not say why a pool is not usable."""
+    def node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger, *, once: bool = False) -> NodeDevices | None:
+        """Return what a search for this sees of a node, None where that would not say why a pool is not usable.
+
+        With `once` it holds for a single copy of the claims only, and more nodes look the same.
+        """
         signatures: list[PoolSignature] = []
         for pool in pools:
             if pool.pool.problem is not None:
                 return None
-            signatures.append(pool.signature(self.claim_interest, ledger))
+            signatures.append(pool.signature(self.own_interest if once else self.claim_interest, ledger))
         return self._node_devices_of(signatures)
 
     def _node_devices_of(self, signatures: Sequence[PoolSignature]) -> NodeDevices:

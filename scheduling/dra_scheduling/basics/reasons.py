@@ -3,11 +3,13 @@
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from enum import IntFlag, auto
-from typing import Self
+from functools import cache
+from typing import Self, TypeVar
 
 import msgspec
 
 SHOWN_REASONS = 6
+Events = TypeVar("Events", bound="ClusterEvent")
 
 
 class ClusterEvent(IntFlag):
@@ -45,9 +47,17 @@ class ClusterEvent(IntFlag):
     CHARGES = auto()
     """A queue is charged less than before."""
 
+    # `Flag` takes a microsecond to look up a result, and each event that is observed needs several.
     def __or__(self, other: int) -> Self:
-        # Most changes help no pod, and `Flag` takes a microsecond to look up the result.
-        return super().__or__(other) if other else self
+        return _event(type(self), int.__or__(self, other)) if other else self
+
+    def __and__(self, other: int) -> Self:
+        return _event(type(self), int.__and__(self, other))
+
+
+@cache
+def _event(kind: type[Events], bits: int) -> Events:
+    return kind(bits)
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

@@ -33,6 +33,10 @@ class InterestedClaims(Protocol):
     def wants_taken(self) -> bool:
         """Whether devices count that somebody has."""
 
+    @property
+    def is_lone(self) -> bool:
+        """Whether no device gives more than one share, so that it only matters which have room for that."""
+
 
 class SeenPool(Protocol):
     """A pool in reach of a node."""
@@ -59,11 +63,17 @@ class SeenPool(Protocol):
 class ClaimInterest:
     """Wishes and attributes. One object stands for one content, whichever claims they come from."""
 
-    __slots__ = ("attributes", "wants_taken", "wishes")
+    __slots__ = ("attributes", "is_lone", "wants_taken", "wishes")
 
     def __init__(
-        self, wishes: tuple[DeviceCriteria, ...], attributes: tuple[AttributeSource, ...], *, wants_taken: bool
+        self,
+        wishes: tuple[DeviceCriteria, ...],
+        attributes: tuple[AttributeSource, ...],
+        *,
+        wants_taken: bool,
+        is_lone: bool = False,
     ) -> None:
+        self.is_lone = is_lone
         self.wishes = wishes
         self.attributes = attributes
         self.wants_taken = wants_taken
@@ -88,10 +98,14 @@ class PoolSignature(msgspec.Struct, frozen=True):
 
 @lru_cache(maxsize=4096)
 def claim_interest(
-    wishes: tuple[DeviceCriteria, ...], attributes: tuple[AttributeSource, ...], *, wants_taken: bool
+    wishes: tuple[DeviceCriteria, ...],
+    attributes: tuple[AttributeSource, ...],
+    *,
+    wants_taken: bool,
+    is_lone: bool = False,
 ) -> ClaimInterest:
     """Return the outlook of this content."""
-    return ClaimInterest(wishes, attributes, wants_taken=wants_taken)
+    return ClaimInterest(wishes, attributes, wants_taken=wants_taken, is_lone=is_lone)
 
 
 @lru_cache(maxsize=65_536)
@@ -111,6 +125,8 @@ def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDe
 def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
     """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
     masks = [(pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes]
+    if asking.is_lone and pool.profile is NO_PROFILE:
+        return _lone_signature(pool, *masks[0], free_devices)
     kept = _kept(pool, asking, masks)
     answers: list[Hashable] = []
     for verdict, available in masks:
@@ -127,6 +143,13 @@ def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDev
         (pool.key.driver, kept.bit_count(), pool.has_conditions, tuple(answers), *groups, *extras)
     )
     return PoolSignature(content, kept, tuple(values))
+
+
+def _lone_signature(pool: SeenPool, verdict: SelectorMasks, available: int, free_devices: FreeDevices) -> PoolSignature:
+    """Return a signature of counts alone. Refusals tell how many devices are too full for another share."""
+    full = verdict.usable & free_devices.free & ~available
+    content = (pool.key.driver, available.bit_count(), pool.has_conditions, verdict.numbers, full.bit_count())
+    return PoolSignature(_interned_content(content), available, ())
 
 
 def _kept(pool: SeenPool, asking: InterestedClaims, masks: Sequence[tuple[SelectorMasks, int]]) -> int:

@@ -61,6 +61,8 @@ class UsualNeed(Value, frozen=True, kw_only=True):
 
 
 PodMix = tuple[UsualNeed, ...]
+BySource = tuple[tuple[int, int], ...]
+"""Two figures for each entry of the mix."""
 
 
 def criteria_of(expressions: Sequence[str]) -> DeviceCriteria:
@@ -111,21 +113,33 @@ class DeviceWaste:
 
     def of(self, state: NodeState, need: Resources, query: ClaimQuery | None, chosen: Chosen | None) -> int:
         """Return the waste in tenths of a device, where the pod takes `need` of the node and `chosen` of its pools."""
-        free, amounts, pools = state.free, need.amounts, self.shares_on(state)
+        supply, free = self.supply(state), state.free
+        cpu_left, memory_left = free.get(CPU, 0) - need.get(CPU), free.get(MEMORY, 0) - need.get(MEMORY)
+        for use, (devices, total) in zip(self.mix, supply, strict=True):
+            if use.sought or (use.large and devices == total) or use.stranded(devices, cpu_left, memory_left):
+                return self.given(state, need, supply, self.takings(state, query, chosen))
+        return 0
+
+    def supply(self, state: NodeState) -> BySource:
+        """Return how much of the node's devices is free, and how much there is. It holds for any pod."""
+        return tuple([self.amounts(state, use.source, self._own(state, use)) for use in self.mix])
+
+    def takings(self, state: NodeState, query: ClaimQuery | None, chosen: Chosen | None) -> BySource:
+        """Return what claims take of the node's pools, and its price. It holds whatever cpu and memory there are."""
+        if query is None or chosen is None:
+            return ((0, 0),) * len(self.mix)
+        return tuple([self._taken(self._own(state, use), query, chosen) for use in self.mix])
+
+    def given(self, state: NodeState, need: Resources, supply: BySource, takings: BySource) -> int:
+        """Return what `of` returns, for a caller that keeps these two."""
+        free, amounts = state.free, need.amounts
         cpu, memory = free.get(CPU, 0), free.get(MEMORY, 0)
         cpu_left, memory_left = cpu - amounts.get(CPU, 0), memory - amounts.get(MEMORY, 0)
         waste = 0
-        for use in self.mix:
-            own = [shares for shares in pools if shares.pool.key.driver == use.source]
-            devices, total = self.amounts(state, use.source, own)
-            is_spared = use.large and devices == total
-            if not use.sought and not is_spared and not use.stranded(devices, cpu_left, memory_left):
-                continue
-            taken = amounts.get(use.source, 0) * ONE
-            if query is not None and chosen is not None:
-                of_pools, price = self._taken(own, query, chosen)
-                taken, waste = taken + of_pools, waste + price
-            if is_spared:
+        for use, (devices, total), (of_pools, price) in zip(self.mix, supply, takings, strict=True):
+            taken = amounts.get(use.source, 0) * ONE + of_pools
+            waste += price
+            if use.large and devices == total:
                 waste += use.broken(devices, taken)
             waste += use.stranded(devices - taken, cpu_left, memory_left) - use.stranded(devices, cpu, memory)
         return (waste + STEP // 2) // STEP
@@ -137,6 +151,9 @@ class DeviceWaste:
             free += shares.free(shares.pool.free_devices(self._ledger))
             total += shares.total
         return free, total
+
+    def _own(self, state: NodeState, use: UsualNeed) -> list[PoolShares]:
+        return [shares for shares in self.shares_on(state) if shares.pool.key.driver == use.source]
 
     def _taken(self, pools: Sequence[PoolShares], query: ClaimQuery, chosen: Chosen) -> tuple[int, int]:
         """Return how much the requests take of these pools, and its price. Each counts in the first that serves it."""

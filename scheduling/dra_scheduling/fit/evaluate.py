@@ -95,7 +95,7 @@ class Evaluator:
         requests = need.node if total is None else total
         waste = 0 if self._waste is None else self._waste.of(state, requests, need.query, chosen)
         if total is not None or pod_class.has_preferences or state.is_guarded:
-            return self._scored(state, requests, chosen, waste)
+            return Fit(self.score(state, requests, chosen, waste))
         kind: Kind = (
             (signature, not pod_class.has_devices and has_devices(state, self._pools), 0, waste)
             if chosen is None
@@ -103,15 +103,10 @@ class Evaluator:
         )
         verdict = self._verdicts.get(kind)
         if verdict is None:
-            verdict = self._scored(state, requests, chosen, waste)
+            verdict = Fit(self.score(state, requests, chosen, waste))
             if len(self._verdicts) < KEPT_SIGNATURES:
                 self._verdicts[kind] = verdict
         return verdict
-
-    def score(self, state: NodeState, need: ExtendedNeed, chosen: Chosen | None) -> Score:
-        """Return the score of a node that is known to take the pod with these devices, which take nothing of it."""
-        waste = 0 if self._waste is None else self._waste.of(state, need.node, need.query, chosen)
-        return self._scored(state, need.node, chosen, waste).score
 
     def _filter(self, checks: tuple[Check, ...], state: NodeState) -> Refused | None:
         """Return the first refusal in kube-scheduler's order, if any of these checks refuses the node."""
@@ -134,7 +129,8 @@ class Evaluator:
             self._needs[signature] = need
         return need
 
-    def _scored(self, state: NodeState, requests: Resources, chosen: Chosen | None, waste: int) -> Fit:
+    def score(self, state: NodeState, requests: Resources, chosen: Chosen | None, waste: int) -> Score:
+        """Return the score of a node that is known to take the pod, with these requests and devices."""
         pod_class = self._pod_class
         node = FeasibleNode(
             pod_class.pod,
@@ -147,7 +143,7 @@ class Evaluator:
             pod_class.needs.surplus,
             waste,
         )
-        return Fit(pod_class.profile.score(node))
+        return pod_class.profile.score(node)
 
 
 def find_placement(

@@ -5,6 +5,7 @@ from collections.abc import Hashable
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Impossible
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.fit.device_waste import BySource
 from dra_scheduling.fit.score_profiles import Score
 
 KindMask = int
@@ -40,20 +41,24 @@ class KindFindings:
 class KindAnswers(KindFindings):
     """Whether kinds have devices for some claims. `by_sight` has the answers by what a search would see."""
 
-    __slots__ = ("by_sight",)
+    __slots__ = ("by_sight", "takings")
 
     def __init__(self) -> None:
         super().__init__()
         self.by_sight: dict[Hashable, Chosen | Impossible] = {}
+        self.takings: dict[Hashable, tuple[Chosen, BySource]] = {}
+        """By sight, the devices that were found, and what `DeviceWaste` makes of them."""
 
 
 class KindScores:
     """The findings of one class: of its filters, and of its scores. Its rules read the `labels` of nodes."""
 
-    __slots__ = ("filtered", "heaps", "is_ahead", "kept", "labels", "scored", "told_apart")
+    __slots__ = ("filtered", "heaps", "is_ahead", "is_by_node", "kept", "labels", "scored", "told_apart")
 
-    def __init__(self, labels: frozenset[str]) -> None:
+    def __init__(self, labels: frozenset[str], *, is_by_node: bool) -> None:
         self.labels = labels
+        self.is_by_node = is_by_node
+        """Whether nodes of one kind may have different scores."""
         self.told_apart: tuple[ClaimQuery | None, ...] = ()
         """The claims with which kinds differ in all that the class reads."""
         self.is_ahead = False

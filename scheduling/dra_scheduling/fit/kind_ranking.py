@@ -7,6 +7,7 @@ which takes over wherever kinds cannot tell.
 
 import heapq
 from collections.abc import Iterator
+from typing import cast
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import survey
@@ -14,6 +15,7 @@ from dra_scheduling.allocation.claim_query import MAX_KEPT_ANSWERS, ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold
 from dra_scheduling.devices.bits import members
+from dra_scheduling.fit.device_waste import BySource
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.kind_findings import KindAnswers, KindMask, KindScores, RankedKind
 from dra_scheduling.fit.node_kinds import NodeKind, NodeKinds
@@ -35,7 +37,10 @@ def judge_by_kinds(kinds: NodeKinds, pod_class: PodClass, budget: SearchBudget) 
     """Return the best node or why there is none, and the search steps; None if the class's `Ranking` has to say it."""
     local = pod_class.local or pod_class
     scores = local.by_kinds
-    if scores is None or pod_class.ranking is not local.ranking or not kinds.get_ready():
+    if scores is None or pod_class.ranking is not local.ranking:
+        return None
+    kinds = kinds.apart if scores.is_by_node else kinds
+    if not kinds.get_ready():
         return None
     try:
         ranking = KindRanking(kinds, local, scores, budget)
@@ -151,7 +156,8 @@ class KindRanking:
         answers = kinds.answers_to(query)
         refusing: dict[int, tuple[Refusal, KindMask]] = {}
         for slot in members(among & ~answers.asked):
-            answer = self._answer(query, answers, kinds.by_slot[slot])
+            kind = kinds.by_slot[slot]
+            answer = answers.by_sight.get(kind.seen_by(query)) or self._search(query, answers, kind)
             if type(answer) is Impossible:
                 # By identity first, since hashing a refusal takes longer than all the rest.
                 refusing[id(answer)] = answer.refusal, refusing.get(id(answer), (None, 0))[1] | 1 << slot
@@ -160,11 +166,7 @@ class KindRanking:
         answers.asked |= among
         return answers
 
-    def _answer(self, query: ClaimQuery, answers: KindAnswers, kind: NodeKind) -> Chosen | Impossible:
-        sight = kind.devices if query.lone is None or kind.devices is None else kind.devices.seen_by(query.lone)
-        answer = answers.by_sight.get(sight)
-        if answer is not None:
-            return answer
+    def _search(self, query: ClaimQuery, answers: KindAnswers, kind: NodeKind) -> Chosen | Impossible:
         place, devices, budget = (
             kind.first(self._kinds.nodes).place,
             self._kinds.devices,
@@ -175,22 +177,35 @@ class KindRanking:
         if isinstance(found, Exhausted):
             raise _UndecidedError
         if len(answers.by_sight) >= MAX_KEPT_ANSWERS:
-            answers.by_sight.clear()
-        answers.by_sight[sight] = found
+            answers.by_sight, answers.takings = {}, {}
+        answers.by_sight[kind.seen_by(query)] = found
         return found
 
     def _score(self, need: ExtendedNeed, among: KindMask) -> None:
         """Score those of the kinds that have the devices; all of them have room and pass the filters."""
-        by_slot, nodes, score, query = self._kinds.by_slot, self._kinds.nodes, self._evaluator.score, need.query
+        kinds, waste, query, ranked = self._kinds, self._kinds.waste, need.query, []
         answers = None if query is None else self._answers(query, among)
-        ranked = []
         for slot in members(among if answers is None else among & ~answers.refused):
-            kind = by_slot[slot]
-            found = None if query is None or answers is None else self._answer(query, answers, kind)
-            ranked.append((kind, score(kind.first(nodes), need, found if type(found) is Chosen else None)))
+            kind = kinds.by_slot[slot]
+            state = kind.first(kinds.nodes)
+            if query is None or answers is None:
+                chosen, takings = None, waste.takings(state, None, None)
+            else:
+                chosen, takings = answers.takings.get(kind.seen_by(query)) or self._takings(query, answers, kind)
+            kind.supply = kind.supply or waste.supply(state)
+            wasted = waste.given(state, need.node, kind.supply, takings)
+            ranked.append((kind, self._evaluator.score(state, need.node, chosen, wasted)))
         self._push(ranked)
 
+    def _takings(self, query: ClaimQuery, answers: KindAnswers, kind: NodeKind) -> tuple[Chosen, BySource]:
+        sight = kind.seen_by(query)
+        chosen = cast("Chosen", answers.by_sight.get(sight) or self._search(query, answers, kind))
+        found = answers.takings[sight] = chosen, self._kinds.waste.takings(kind.first(self._kinds.nodes), query, chosen)
+        return found
+
     def _push(self, ranked: list[tuple[NodeKind, Score]]) -> None:
+        if not ranked:
+            return
         order, heaps = self._class.profile.order(), self._scores.heaps
         for kind, score in ranked:
             entry = order.key(score), kind.names[0], kind.slot, kind.stamp, score

@@ -8,6 +8,8 @@ from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
 from dra_scheduling.fit.dynamic_resources import DynamicResources
 from dra_scheduling.fit.extended_resources import ExtendedResources
 from dra_scheduling.fit.held_for_gang import HeldForGang
+from dra_scheduling.fit.image_locality import ImageLocality
+from dra_scheduling.fit.kind_findings import KindScores
 from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
 from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
 from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
@@ -33,17 +35,22 @@ BY_KIND = frozenset(
         Reservation,
         DevicePluginMigration,
         NodeAllocatableResources,
+        # Pods that it scores for are ranked by `NodeKinds.apart`.
+        ImageLocality,
     }
 )
 
 
-def labels_read(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> frozenset[str] | None:
-    """Return the labels of nodes that the rules which apply to the pod read; None if they can tell any node apart."""
-    if rulebook.rules != RULES or not BY_KIND.issuperset(map(type, applying)):
+def kind_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> KindScores | None:
+    """Return empty findings for a class to which these rules apply; None if kinds cannot judge it."""
+    rules = set(map(type, applying))
+    if rulebook.rules != RULES or not rules <= BY_KIND:
         return None
     affinity = pod.spec.affinity.node_affinity
     required = affinity.required_during_scheduling_ignored_during_execution
     terms = [one.preference for one in affinity.preferred_during_scheduling_ignored_during_execution]
     terms += required.node_selector_terms if required is not None else ()
     labels = frozenset((*pod.spec.node_selector, *(one.key for term in terms for one in term.match_expressions)))
-    return None if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms) else labels
+    if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms):
+        return None
+    return KindScores(labels, is_by_node=ImageLocality in rules)

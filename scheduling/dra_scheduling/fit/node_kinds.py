@@ -6,13 +6,14 @@ far. Each kind has a slot, and sets of kinds are masks. One index serves all cla
 
 from bisect import bisect_left, insort
 from collections.abc import Hashable, Iterable, Mapping
+from functools import cached_property
 from weakref import WeakKeyDictionary
 
 from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.basics.bit_planes import BitPlanes
 from dra_scheduling.devices.device_states import DeviceState, DeviceStates
 from dra_scheduling.devices.selections import DeviceCriteria
-from dra_scheduling.fit.device_waste import DeviceWaste, PodMix
+from dra_scheduling.fit.device_waste import BySource, DeviceWaste, PodMix
 from dra_scheduling.fit.kind_findings import KindAnswers, KindFindings, KindMask
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.state.change_log import ChangeLog, Everything
@@ -27,16 +28,22 @@ MOST_READ = 16
 class NodeKind:
     """Nodes in one state, by name. `stamp` is new whenever the kind has to be ranked anew, and 0 once it is gone."""
 
-    __slots__ = ("devices", "key", "names", "offered", "slot", "stamp")
+    __slots__ = ("devices", "key", "names", "offered", "slot", "stamp", "supply")
 
     def __init__(self, key: Hashable, slot: int, offered: frozenset[str], devices: DeviceState | None) -> None:
         self.key, self.slot, self.offered, self.devices = key, slot, offered, devices
         self.names: list[str] = []
         self.stamp = 0
+        self.supply: BySource = ()
+        """What `DeviceWaste` measures of it, by the mix at its stamp."""
 
     def first(self, nodes: Mapping[str, NodeState]) -> NodeState:
         """Return the node that answers for all."""
         return nodes[self.names[0]]
+
+    def seen_by(self, query: ClaimQuery) -> Hashable:
+        """Return a value that is equal for kinds whose devices answer these claims alike."""
+        return self.devices if query.lone is None or self.devices is None else self.devices.seen_by(query.lone)
 
 
 class NodeKinds:
@@ -50,9 +57,10 @@ class NodeKinds:
         holds: HoldBook,
         waste: DeviceWaste,
     ) -> None:
-        self.nodes, self.devices = nodes, devices
-        self._changes, self._holds, self._waste = changes, holds, waste
+        self.nodes, self.devices, self.waste = nodes, devices, waste
+        self._changes, self._holds = changes, holds
         self._mix: PodMix = ()
+        self._is_by_node = False
         self.by_slot: list[NodeKind] = []
         self.present: KindMask = 0
         self.special: KindMask = 0
@@ -72,6 +80,13 @@ class NodeKinds:
         self._stamps = BitPlanes()
         self._free: dict[str, BitPlanes] = {}
 
+    @cached_property
+    def apart(self) -> "NodeKinds":
+        """Another index, in which each node is a kind of its own. Room and devices are still judged by masks."""
+        found = NodeKinds(self.nodes, self.devices, self._changes, self._holds, self.waste)
+        found._is_by_node = True
+        return found
+
     def get_ready(self) -> bool:
         """Follow what scores read of devices; return False if kinds cannot be relied on now.
 
@@ -79,11 +94,13 @@ class NodeKinds:
         """
         if self._changes.start is not None or self._changes.shared_takes:
             return False
-        waste = self._waste
+        waste = self.waste
         if self._mix is not waste.mix and self.tell_apart(
             (), [one for each in waste.sought.values() for one, _ in each]
         ):
             self._mix = waste.mix
+            for answers in self._answers.values():
+                answers.takings.clear()
         return self._mix is waste.mix
 
     @property
@@ -156,7 +173,7 @@ class NodeKinds:
                 self._leave(self._of_node.pop(name), name)
             return
         devices = None if state.migrating or name in self._holds.nodes else self._states.of(state.place)
-        key = object() if devices is None else self._key_of(state, devices)
+        key = object() if devices is None or self._is_by_node else self._key_of(state, devices)
         if before is not None:
             if before.key == key:
                 return
@@ -207,3 +224,4 @@ class NodeKinds:
     def _restamp(self, kind: NodeKind) -> None:
         kind.stamp = self._stamp = self._stamp + 1
         self._stamps.put(kind.slot, kind.stamp)
+        kind.supply = ()

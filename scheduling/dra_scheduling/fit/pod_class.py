@@ -43,8 +43,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.domain_ranking import DomainRanking
-from dra_scheduling.fit.kind_findings import KindScores
-from dra_scheduling.fit.kind_rules import labels_read
+from dra_scheduling.fit.kind_rules import kind_scores
 from dra_scheduling.fit.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Ranking
@@ -60,8 +59,10 @@ KEPT_CLASSES = 64
 KEPT_VERDICTS = 1_000_000
 """Verdicts of nodes that all classes may hold together, some 200 bytes each; a class itself counts as several."""
 OWN_WEIGHT = 20
+UNWEIGHED_PART = 16
+"""One in so many classes may be new since they were last weighed."""
 KEPT_VARIANTS = 4_096
-FEW_CLASSES = 8
+FEW_CLASSES = 4
 FEW_NODES = 64
 """Up to so many classes, or nodes, asking every changed node costs less than sorting the nodes into kinds."""
 
@@ -133,8 +134,8 @@ class PodClass:
         ranking = Ranking(self.profile.order(), self.only_nodes)
         self.ranking: Ranking | DomainRanking = ranking
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
-        labels = labels_read(pod, rulebook, (*(check.rule for check in (*self.checks, *self.resource_checks)), *scores))
-        self.by_kinds = None if labels is None else KindScores(labels)
+        checked = (check.rule for check in (*self.checks, *self.resource_checks))
+        self.by_kinds = kind_scores(pod, rulebook, (*checked, *scores))
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.local: PodClass | None = None
@@ -199,6 +200,7 @@ class PodClassCache:
         "_queries",
         "_revision",
         "_rulebook",
+        "_unweighed",
         "_variants",
         "_variants_weight",
     )
@@ -214,6 +216,7 @@ class PodClassCache:
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
         self._kept_verdicts = kept_verdicts
+        self._unweighed = 0
         self._pod_classes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
         self._queries = Queries()
         self._revision = -1
@@ -279,6 +282,11 @@ class PodClassCache:
         return prepare(self._rulebook.rules, BarePod(pod), self._rulebook.view).refusal
 
     def _make_room(self) -> None:
+        # Weighing all classes for each new one would take quadratic time.
+        self._unweighed += 1
+        if self._unweighed * UNWEIGHED_PART < len(self._pod_classes) - KEPT_CLASSES:
+            return
+        self._unweighed = 0
         held = sum(pod_class.weight for pod_class in self._pod_classes.values())
         while held > self._kept_verdicts and len(self._pod_classes) > KEPT_CLASSES:
             _, oldest = self._pod_classes.popitem(last=False)

@@ -1,8 +1,10 @@
 """Shares of a device are told apart by their ids: by the same one, two of them would count as one."""
 
+from uuid import uuid5
+
 import pytest
 
-from dra_scheduling.allocation.allocation_results import with_share_ids
+from dra_scheduling.allocation.allocation_results import SHARE_NAMESPACE, with_share_ids
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult, DeviceRequestAllocationResult
 
 
@@ -31,6 +33,11 @@ def test_a_share_has_an_id_of_its_own_for_each(value: AllocationResult, claim: s
 
 def test_a_share_that_is_decided_twice_has_one_id() -> None:
     assert id_of(result()) == id_of(result())
+
+
+@pytest.mark.parametrize("claim", [f"uid-{number}" for number in range(8)])
+def test_the_id_of_a_share_is_a_uuid_of_version_5(claim: str) -> None:
+    assert id_of(result(), claim) == str(uuid5(SHARE_NAMESPACE, f"{claim}\nr\na\nn1\ngpu-0"))
 
 
 def test_a_device_that_is_given_away_as_a_whole_has_none() -> None:

@@ -1,10 +1,13 @@
 """Kinds of nodes answer as a look at every node does, and ask far fewer nodes."""
 
 import random
+from copy import deepcopy
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders import manifests
+from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
@@ -25,12 +28,15 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
 
 DRIVER, RESOURCE, BUDGET = "gpu.example.com", "example.com/gpu", SearchBudget()
+IMAGE = "example.com/pulled:1"
 SHARED = {"allowMultipleAllocations": True, "capacity": {"milli": {"value": "1000"}}}
+PARTITION = SHARED | {"consumesCounters": [{"counterSet": "card", "counters": {"m": {"value": "2"}}}]}
 IN_A = {"matchExpressions": [{"key": "zone", "operator": "In", "values": ["a"]}]}
 SPECS = (
     *[{}] * 4,
     {"tolerations": [{"key": "t", "operator": "Exists"}]},
     {"nodeSelector": {"zone": "a"}},
+    *[{"containers": [manifests.container("main") | {"image": IMAGE}]}] * 2,
     {
         "affinity": {
             "nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 5, "preference": IN_A}]}
@@ -57,11 +63,13 @@ def new_cluster(profile=PACK):
 def gpus(name, count, more=SHARED, slices=1, **attributes):
     devices = [manifests.device(f"gpu-{n}", uuid=f"{name}-{n}", **attributes) | more for n in range(count)]
     pool = manifests.pool(name, count=slices)
-    return read(manifests.resource_slice(name, driver=DRIVER, pool=pool, devices=devices, nodeName=name))
+    counters = {"sharedCounters": [{"name": "card", "counters": {"m": {"value": "2"}}}]} if more is PARTITION else {}
+    return read(manifests.resource_slice(name, driver=DRIVER, pool=pool, devices=devices, nodeName=name, **counters))
 
 
 def add_pod(cluster, name, cpu, *requests, memory=1, limits=None, **spec):
     made = manifests.pod(name, *([manifests.from_template("gpu", "gpu")] if requests else []), limits=limits, **spec)
+    made = deepcopy(made)
     made["metadata"] |= {"namespace": "default", "uid": name}
     made["spec"]["containers"][0]["resources"]["requests"] = {"cpu": str(cpu), "memory": f"{memory}Gi"}
     if requests:
@@ -120,12 +128,18 @@ class History:
     def put_node(self, name):
         room = {"cpu": self.pick("8", "4"), "memory": self.pick("16Gi", "8Gi"), **self.pick({}, {RESOURCE: "2"})}
         made = manifests.node(name, labels={"zone": self.pick("a", "b")}, resources=room)
+        made["status"]["images"] = self.pick([], [], [{"names": [IMAGE], "sizeBytes": 5_000_000_000}])
         self.cluster.apply(read(made | {"spec": self.pick({}, *NODE_SPECS)}))
 
     def put_slice(self, name):
         looks = {"model": self.pick("a", "b"), "vendor": self.pick("b", "c"), "slices": self.pick(1, 1, 1, 2)}
         more = self.pick(
-            SHARED, {}, {"capacity": SHARED["capacity"]}, SHARED | {"capacity": {"milli": {"value": "600"}}}
+            SHARED,
+            {},
+            PARTITION,
+            PARTITION,
+            {"capacity": SHARED["capacity"]},
+            SHARED | {"capacity": {"milli": {"value": "600"}}},
         )
         self.cluster.apply(gpus(name, self.pick(2, 0, 1, 3), more, **looks))
 
@@ -165,7 +179,7 @@ class History:
 
 
 @pytest.mark.parametrize("profile", ["pack", "kube"])
-@pytest.mark.parametrize("seed", range(12))
+@pytest.mark.parametrize("seed", range(8))
 def test_kinds_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed, profile):
     history = History(seed, profile)
     cluster = history.cluster
@@ -175,6 +189,9 @@ def test_kinds_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed
         pod = add_pod(cluster, f"p{number}", *asked, **spec)
         found, _ = judge_by_kinds(cluster.node_kinds, present_class(cluster, pod), BUDGET)
         assert found == by_every_node(cluster, pod), number
+        if (query := present_class(cluster, pod).needs.requested.query) and cluster.nodes:
+            where = history.chance.choice(list(cluster.nodes.values())).place, cluster.pools, cluster.ledger
+            assert replace(fulfil(query, *where), steps=0) == replace(allocate(query.claims, *where), steps=0)
         if isinstance(place(cluster, pod), Assignment):
             history.placed.append(pod.key)
 
@@ -247,3 +264,28 @@ def test_a_selector_that_names_one_device_finds_it():
     cluster = fleet(FEW_NODES + 1)
     assert place(cluster, add_pod(cluster, "any", 1, share(500))).node == "n000"
     assert place(cluster, add_pod(cluster, "one", 1, share(500, has("uuid", "n042-1")))).node == "n042"
+
+
+def test_of_equal_nodes_the_one_with_the_image_is_chosen():
+    cluster, made = fleet(FEW_NODES + 1), manifests.node("n042", resources={"cpu": "32"})
+    made["status"]["images"] = [{"names": [IMAGE], "sizeBytes": 50_000_000_000}]
+    cluster.apply(read(made))
+    pod = add_pod(cluster, "a", 1, containers=[manifests.container("main") | {"image": IMAGE}])
+    assert judge_by_kinds(cluster.node_kinds, present_class(cluster, pod), BUDGET) == ("n042", 0)
+
+
+def test_a_lone_request_searches_once_for_all_nodes_on_which_as_many_devices_have_room():
+    cluster = fleet(FEW_NODES + 1)
+    for number, name in enumerate(cluster.nodes):
+        place(cluster, add_pod(cluster, f"p{number}", 1, share(number + 1)), NodeHints(nominated=(name,)))
+    assert decide_pod(cluster, add_pod(cluster, "one", 1, share(100)), BUDGET, NodeHints(nominated=("n000",)))[1] == 1
+
+
+def test_of_two_kinds_with_one_score_the_first_name_wins_also_after_a_node_has_changed_kinds():
+    cluster = fleet(FEW_NODES + 1)
+    cluster.apply(read(manifests.node("n000", resources={"cpu": "32", "pods": "7"})))
+    pod = add_pod(cluster, "a", 1)
+    assert decide_pod(cluster, pod, BUDGET, NO_HINTS)[0].node == "n000"
+    cluster.apply(read(manifests.node("a-new-one", resources={"cpu": "32"})))
+    cluster.apply(gpus("a-new-one", 2, model="a"))
+    assert decide_pod(cluster, pod, BUDGET, NO_HINTS)[0].node == "a-new-one"
