@@ -13,7 +13,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.likenesses import likeness_of, owners_of, told_to
 from dra_scheduling.cycle.order import JobPositions
 from dra_scheduling.cycle.preempt import Preemption
-from dra_scheduling.cycle.queue import PROMPT_TRIES, SAFETY_NET, SchedulingQueue
+from dra_scheduling.cycle.queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.queue_state import EntryState, Likeness, QueueEntry, SetSeat
 from dra_scheduling.cycle.start_chances import Chance, StartChances
 from dra_scheduling.cycle.waiting_sets import WaitingSet
@@ -165,8 +165,8 @@ class EqualJobs:
         if (chance := self._chance(equal)) is Chance.ROOM:
             self._queue.rouse(first[0], now, at_once=True)
         elif chance or equal.terms.is_owed_turn:
-            # The turn of any member is that of the gang, and one with few tries need not pause.
-            self._queue.rouse(min(first, key=lambda one: one.tries >= PROMPT_TRIES), now, at_once=False)
+            for entry in first:
+                self._queue.rouse(entry, now, at_once=False)
 
     def _has_holds(self) -> bool:
         """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
