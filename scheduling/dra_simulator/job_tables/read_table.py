@@ -22,7 +22,7 @@ from dra_simulator.problems import InputProblem, UnusableInputError
 
 WORKBOOKS = (".xlsx", ".xlsm", ".xls", ".ods", ".numbers")
 _OBJECTS = re.compile(
-    r'\A\s*(?:\{|\[\s*\{)|^(?:apiVersion|kind|items) ?:(?: |\r?$)|^(?:--- |- )?\{"?apiVersion', re.MULTILINE
+    r'\A\s*(?:\{|\[\s*\{)|^(?:apiVersion|kind|items) ?:(?: |\r?$)|^[-{ \t]*(?:\{|")apiVersion"?:', re.MULTILINE
 )
 _LOOKED_AT = 2**16
 

@@ -110,6 +110,11 @@ def test_without_pods_the_template_and_the_start_of_the_job_are_used(write):
     )
 
 
+def test_broken_json_is_not_taken_for_a_csv(write):
+    with pytest.raises(UnusableInputError, match="Markdown code fence"):
+        read_job_table(write("jobs", f"```json\n{json.dumps(OBJECTS, indent=1)}\n```\n"))
+
+
 @pytest.mark.parametrize(
     ("objects", "said"),
     [

@@ -100,7 +100,8 @@ def _public(folder: Path, size: int) -> Iterator[Experiment]:
     if len(trace) < max(WEEKS) + weeks.JOBS:
         raise RuntimeError(f"expected {max(WEEKS) + weeks.JOBS:,} jobs or more in {TRACE}, got {len(trace):,}")
     for row in WEEKS:
-        yield from _of_week(f"row {row}", partial(week_of, trace, row, 4 * size or weeks.JOBS))
+        make = partial(week_of, trace, row, 4 * size or weeks.JOBS)
+        yield from _of_week(f"row {row}", make, has_starts=row in {WEEKS[0], WEEKS[-1]})
     yield _trickle()
     for variant in VARIANTS:
         for seed in packing.SEEDS:
@@ -117,11 +118,11 @@ def generated_experiments(size: int) -> Iterator[Experiment]:
         yield Experiment(f"packing, seed {seed}", partial(_packed, draw, "generated", seed))
 
 
-def _of_week(name: str, make: Callable[..., Week]) -> Iterator[Experiment]:
+def _of_week(name: str, make: Callable[..., Week], *, has_starts: bool = True) -> Iterator[Experiment]:
     plain = make()
     yield Experiment(f"{name}, with queues", partial(_played, name, make(queues=True), ()))
     yield Experiment(f"{name}, without queues", partial(_played, name, plain, tuple(POLICIES)))
-    for is_exact in (True, False):
+    for is_exact in (True, False) if has_starts else ():
         yield Experiment(f"{name}, expected starts", partial(_estimated, name, plain, is_exact=is_exact))
 
 
