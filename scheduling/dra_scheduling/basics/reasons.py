@@ -4,12 +4,10 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from enum import IntFlag, auto
 from functools import cache
-from typing import Self, TypeVar
 
 import msgspec
 
 SHOWN_REASONS = 6
-Events = TypeVar("Events", bound="ClusterEvent")
 
 
 class ClusterEvent(IntFlag):
@@ -48,16 +46,16 @@ class ClusterEvent(IntFlag):
     """A queue is charged less than before."""
 
     # `Flag` takes a microsecond to look up a result, and each event that is observed needs several.
-    def __or__(self, other: int) -> Self:
-        return _event(type(self), int.__or__(self, other)) if other else self
+    def __or__(self, other: int) -> "ClusterEvent":
+        return _event(int.__or__(self, other)) if other else self
 
-    def __and__(self, other: int) -> Self:
-        return _event(type(self), int.__and__(self, other))
+    def __and__(self, other: int) -> "ClusterEvent":
+        return _event(int.__and__(self, other))
 
 
 @cache
-def _event(kind: type[Events], bits: int) -> Events:
-    return kind(bits)
+def _event(bits: int) -> ClusterEvent:
+    return ClusterEvent(bits)
 
 
 class Refusal(msgspec.Struct, frozen=True, kw_only=True):

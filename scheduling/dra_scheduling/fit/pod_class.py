@@ -134,7 +134,7 @@ class PodClass:
         ranking = Ranking(self.profile.order(), self.only_nodes)
         self.ranking: Ranking | DomainRanking = ranking
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
-        checked = (check.rule for check in (*self.checks, *self.resource_checks))
+        checked = (rule for rule, _ in (*self.checks, *self.resource_checks))
         self.by_kinds = kind_scores(pod, rulebook, (*checked, *scores))
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
