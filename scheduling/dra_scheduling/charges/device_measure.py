@@ -77,10 +77,14 @@ class DeviceMeasure:
         classes = {name: one.device_class_name for request in claim.requests for name, one in alternatives_of(request)}
         names = {one.request_name: one.resource_name for one in claim.mappings}
         amounts: dict[str, int] = {}
+        request, resources = None, list[DeviceResource]()
         for result in claim.results:
             if result.admin_access:
                 continue
-            for resource in self.counting(classes.get(result.request, ""), names.get(result.request, "")):
+            if result.request != request:
+                request = result.request
+                resources = self.counting(classes.get(request, ""), names.get(request, ""))
+            for resource in resources:
                 amount = ONE_DEVICE
                 if resource.has_fractions and (device := device_of(result.device_id)) is not None:
                     consumed = {

@@ -74,6 +74,8 @@ class QueueLimits:
         self._charges, self._sources, self._journal = charges, charges.sources, journal
         self._planned_sums = QueueSums()
         self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
+        self._limited: dict[str, bool] = {}
+        self._tree_revision = -1
 
     def verdict(self, pod: Pod) -> Refusal | Headroom | None:
         """Return why the pod's queue cannot take it, or what its devices must stay within, or None if it surely fits.
@@ -173,7 +175,15 @@ class QueueLimits:
 
     def _has_limit(self, leaf: str) -> bool:
         tree = self._sources.tree
-        return any(one.limit < INFINITE for queue in tree.path(leaf) for one in tree.terms(queue).allowances.values())
+        if self._tree_revision != tree.revision:
+            self._limited, self._tree_revision = {}, tree.revision
+        if (found := self._limited.get(leaf)) is None:
+            allowances = (one for queue in tree.path(leaf) for one in tree.terms(queue).allowances.values())
+            found = any(one.limit < INFINITE for one in allowances)
+            # Labels can name any number of queues that do not exist.
+            if leaf in tree.objects:
+                self._limited[leaf] = found
+        return found
 
     def _has_devices(self, key: ObjectKey) -> bool:
         return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None
