@@ -93,7 +93,7 @@ class EqualJobs:
         entries = list(filter(None, map(self._queue.entry, [one.pod for one in refused] if is_refused else [pod])))
         seat = self._seat(entries, refused[0]) if is_refused and len(entries) == len(refused) else None
         before = self._sets.of(entries[0]) if entries else None
-        if seat is not None and before is not None and entries[0].seat == seat and len(entries) == 1:
+        if seat is not None and before is not None and self._is_seated(entries, seat):
             self._note_refusal(before, refused[0], now)
             return
         for entry in entries:
@@ -136,6 +136,12 @@ class EqualJobs:
         positions = JobPositions(cluster, self._queue.arrival_or_zero)
         turn, first = min((positions.turn(one.pod, one.arrived), one.uid) for one in entries)
         return SetSeat(likeness, turn, first, owners_of(job, pods))
+
+    def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
+        """Whether these pods, and no others, have the seat."""
+        equal = self._sets.of(entries[0])
+        has_it = equal is not None and all(one.seat == seat for one in entries)
+        return equal is not None and has_it and len(equal.jobs[seat.first]) == len(entries)
 
     def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
         """Start the safety net again. Figures in a message change with each release, so the others are told seldom."""

@@ -1,6 +1,6 @@
 """The part of the loop that searches victims for a job that no node takes."""
 
-from collections.abc import Callable, Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from functools import cached_property
 from math import inf
 
@@ -17,13 +17,15 @@ from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
+from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, Refused
 from dra_scheduling.victims.actions import SearchResult, find_victims, rights_of
+from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
 from dra_scheduling.victims.last_check import ForJob, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
-from dra_scheduling.victims.rights import BEING_BOUND
+from dra_scheduling.victims.rights import BEING_BOUND, Rights
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.victims.units import FREE
 from dra_scheduling.victims.victim_search import Victims
@@ -79,13 +81,21 @@ class Preemption(LoopPart):
             and (cluster.queues or self._has_cause(job))
         )
 
-    def has_rights(self, preemptor: Preemptor) -> bool:
-        """Whether a search could find victims, judged by queues and priorities alone."""
+    def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
+        """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""
+        cluster, job, occupants = self._cluster, preemptor.job, self.occupants
         if self.settings.mode is EvictionMode.OFF or preemptor.never_preempts:
             return False
-        self.occupants.refresh()
-        found = (one for one in rights_of(self.occupants, preemptor, self.settings) if one.is_relevant)
-        return any(not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) for one in found)
+        occupants.refresh()
+        if self._outranks_anybody(job) or (cluster.queues and not self._is_above_share(job, least)):
+            found: Iterable[Rights] = rights_of(occupants, preemptor, self.settings)
+        elif cluster.queues and self.settings.consolidation and may_move(occupants, preemptor):
+            found = (Consolidate(occupants, preemptor),)
+        else:
+            return False
+        return any(
+            not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant for one in found
+        )
 
     def search(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
         """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
@@ -128,7 +138,16 @@ class Preemption(LoopPart):
         if job.is_gang and cluster.jobs.tally(job).bound:
             return True
         self.occupants.refresh()
+        return self._outranks_anybody(job)
+
+    def _outranks_anybody(self, job: Job) -> bool:
         return any(one.priority < job.priority for one in self.occupants.standings)
+
+    def _is_above_share(self, job: Job, demand: Amounts) -> bool:
+        """Whether the job would take its queue above the fair share, as most waiting jobs do. It cannot reclaim."""
+        shares, held = self._cluster.shares.current().shares, self._cluster.charges.staying(job.queue)
+        wanted = (name for name, amount in demand.items() if amount and name in shares)
+        return any(held.get(name, 0) + demand[name] > shares[name].get(job.queue, 0) for name in wanted)
 
     def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:

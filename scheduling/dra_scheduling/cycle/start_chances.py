@@ -23,6 +23,7 @@ from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_room import NodeRoom
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 
@@ -45,6 +46,8 @@ class _Ask(NamedTuple):
     preemptor: Preemptor
     kinds: tuple[tuple[Pod, int], ...]
     is_plain: bool
+    least: Amounts
+    """What its queue is charged at least; nothing if it is open which of the pods would be placed."""
 
 
 class StartChances:
@@ -86,7 +89,7 @@ class StartChances:
             return chance
         if shape not in self._rights:
             preemptor = ask.preemptor if is_within else replace(ask.preemptor, is_over_limit=True)
-            self._rights[shape] = self._preemption.has_rights(preemptor)
+            self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
         return Chance.UNSURE if self._rights[shape] else Chance.NONE
 
     def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: Chance) -> Chance:
@@ -113,7 +116,8 @@ class StartChances:
         root = preemptor.job.root
         is_plain = len(by_class) == 1 and preemptor.is_monotone and not (root.children or root.constraint.is_set)
         kinds = tuple((some[0], len(some)) for some in by_class.values())
-        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain)
+        least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
+        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least)
         return found
 
     def _is_within_limits(self, ask: _Ask) -> bool:
@@ -123,7 +127,7 @@ class StartChances:
         if len(pods) > ask.preemptor.count:
             # It is open which of them would be placed.
             return any(not isinstance(cluster.limits.verdict(pod), Refusal) for pod, _ in ask.kinds)
-        return cluster.limits.has_room(pods[0], cluster.charges.least_demand(pods), NO_MORE)
+        return cluster.limits.has_room(pods[0], ask.least, NO_MORE)
 
     def _room_for(self, equal: WaitingSet, ask: _Ask, closed: Hashable) -> Chance:
         # Without a ceiling, the queue makes no difference to the nodes.
