@@ -91,6 +91,11 @@ class QueueLimits:
         refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
         return refusal or self._against_ceilings(book, entry)
 
+    def headroom(self, pod: Pod) -> Headroom | None:
+        """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
+        found = self.verdict(pod) if self._sources.tree and self.has_ceiling(pod) else None
+        return found if isinstance(found, Headroom) else None
+
     def has_ceiling(self, pod: Pod) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
         job = self._sources.jobs.job_of(pod)

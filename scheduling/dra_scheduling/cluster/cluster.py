@@ -158,7 +158,7 @@ class Cluster:
         self.gang_nodes = GangNodes(self.jobs, self.changes, self.holds)
         self.reservations = ReservedNodes(self.holds, self.charges, self.shares)
         self.waste = DeviceWaste(self.pools, self.ledger)
-        view = RuleView(self.topology, self.volumes, self._images, self.limits.verdict, self.gang_nodes)
+        view = RuleView(self.topology, self.volumes, self._images, self.limits.headroom, self.gang_nodes)
         self._rulebook = Rulebook(rules, view._replace(waste=self.waste, reservations=self.reservations), profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
         self.node_kinds = self._new_node_kinds()

@@ -129,6 +129,10 @@ class EqualJobs:
             return None
         if any(self._queue.failures_of(one.uid).count or cluster.placements.promise_of(one.uid) for one in entries):
             return None
+        seat, equal = entries[0].seat, self._sets.of(entries[0])
+        if seat is not None and equal is not None and len(equal.jobs) == 1 and self._is_seated(entries, seat):
+            # It stands for nobody else. A job that joins has this one's likeness checked at its next turn.
+            return seat
         job = cluster.jobs.job_of(pods[0])
         likeness = likeness_of(cluster, job, pods)
         if likeness is None or not self._sets.has_room_for(likeness):
