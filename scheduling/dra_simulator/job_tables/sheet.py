@@ -53,18 +53,18 @@ class JobSheet:
     def __init__(self, text: str) -> None:
         lines = _lines_of(text)
         first, self.separator, titles = _header_of(lines)
-        self._titles: list[str] = titles
         self.notes: list[str] = []
         # sacct quotes nothing, so a quote in a job's name is a letter.
         is_plain = self.separator == "|" and '"' not in lines[first]
         records = _records(lines, first + 1, self.separator, is_plain=is_plain)
         below = list(islice(records, 1))
-        if below and _is_units(self._titles, below[0][1]):
-            units = [*below.pop()[1], *[""] * len(self._titles)]
-            self._titles = [
+        if below and _is_units(titles, below[0][1]):
+            units = [*below.pop()[1], *[""] * len(titles)]
+            titles = [
                 f"{title} {unit}".strip() if meaning_of(f"{title} {unit}") else title
-                for title, unit in zip(self._titles, units, strict=False)
+                for title, unit in zip(titles, units, strict=False)
             ]
+        self._titles = titles
         self.columns = _columns_of(self._titles, first + 1)
         self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
         days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
