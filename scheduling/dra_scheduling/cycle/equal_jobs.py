@@ -22,8 +22,8 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 
 FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS | ClusterEvent.CHARGES
-FEW_JOBS = 2
-"""While no more wait, each change brings their messages up to date."""
+FEW_JOBS, EAGER_TRIES = 2, 10
+"""While no more jobs wait, each change brings their messages up to date, for so many tries."""
 LONGEST_SILENCE = 1_800.0
 """The sets take turns at the safety net, but the messages of none get older than this."""
 
@@ -49,10 +49,11 @@ class EqualJobs:
             return
         if change:
             self._release_beneficiaries()
-        news = change if sum(len(one.jobs) for one in self._sets) <= FEW_JOBS else new_terms
+        are_few = sum(len(one.jobs) for one in self._sets) <= FEW_JOBS
         has_holds = change & FREES_ROOM and self._has_holds()
         for equal in self._sets:
             terms = equal.terms
+            news = change if are_few and equal.first[0].tries < EAGER_TRIES else new_terms
             if terms.due <= now or (news and news & terms.wake) or (has_holds and not terms.knows_holds):
                 terms.is_owed_turn, terms.due = True, now + SAFETY_NET
             if change or terms.is_owed_turn:

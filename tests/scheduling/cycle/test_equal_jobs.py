@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
-from dra_scheduling.cycle.equal_jobs import LONGEST_SILENCE
+from dra_scheduling.cycle.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
 from dra_scheduling.cycle.queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.waiting_sets import MOST_SETS
@@ -124,6 +124,18 @@ def test_the_safety_net_gives_one_turn_to_all_equal_jobs() -> None:
     world.settle(3 * SAFETY_NET)
 
     assert world.turns == ["w0"] * 3
+
+
+def test_a_job_that_waits_alone_is_not_tried_at_every_release_for_ever() -> None:
+    world = full({}, {})
+    waiting(world, 4)
+
+    for number in range(2 * EAGER_TRIES):
+        world.end(f"r{number}")
+        world.submit(f"r{number + 8}", gpus=1)
+        world.settle()
+
+    assert world.turns.count("w0") == EAGER_TRIES - 1
 
 
 def test_all_messages_follow_a_release_that_helps_nobody_within_the_longest_silence() -> None:
