@@ -43,7 +43,7 @@ REVIEW_STEPS = 20_000
 """A review that has taken more goes on later."""
 JOB_STEPS = 100
 STEPS_A_SECOND, BURST_SECONDS = 10_000, 5.0
-"""Reviews get about a twentieth of the time."""
+"""Reviews get about a tenth of the time at most."""
 _CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
 _FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
 
