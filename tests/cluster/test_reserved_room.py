@@ -32,7 +32,7 @@ def test_reserved_room_is_lent_over_a_restart_and_then_goes_to_its_job(apart, si
         site.pod("large", two)
         site.pending("large", "is reserved for it", "free by")
         wait_until(lambda: reserved_for(site) == ["large"], "the reservation to be stored")
-        first.kill()
+        first.terminate()
         site.pod("long", one, activeDeadlineSeconds=14_400)
         second.run()
         site.pending("long", f"reserved for Pod {site.namespace}/large, except for jobs that end by")

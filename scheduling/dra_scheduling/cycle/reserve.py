@@ -294,7 +294,8 @@ class Reservations(LoopPart):
             return _Review.WAITS if closed and times.counted() else _Review.CANNOT
         known, (best, _) = self._jobs.get(job.key), counted[0]
         is_free = best.time == -inf
-        has_quota = self._cluster.limits.has_room(pod, self._reserved.demand_of(job, pod), QueueSums())
+        limits = self._cluster.limits
+        has_quota = not limits.has_ceiling(pod) or limits.has_room(pod, self._reserved.demand_of(job, pod), QueueSums())
         if is_free and not has_quota:
             return _Review.CANNOT
         if is_free and not self._called.get(first.uid):
@@ -380,12 +381,14 @@ class Reservations(LoopPart):
         job = preemptor.job
         used = {terms.number for key, terms in self._reserved.terms.items() if key != job.key}
         own = self._reserved.terms.get(job.key)
+        # Without a trial, the job is as it was.
+        demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
         ends = [one.time for some in room.awaited.values() for one in some if abs(one.time) < inf]
         return ReservationTerms(
             number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
             queue=job.queue,
             priority=job.priority,
-            demand=dict(self._reserved.demand_of(job, preemptor.pods[0])),
+            demand=dict(demand),
             lent_until=max(ends, default=None),
             is_end_known=room.time < inf,
         )

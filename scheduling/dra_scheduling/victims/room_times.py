@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.gangs.node_counts import NodeCounts, pods_within
+from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.run_times import end_of, run_time_of, start_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import MIRROR
@@ -33,17 +34,27 @@ class PodEnd(NamedTuple):
 
     time: float
     occupant: Occupant
+    expected_until: float = inf
+    """Until when the `time` holds if the pod does not change."""
 
 
 class RoomSlot(NamedTuple):
     """Room for one more pod on a node: at minus infinity if it is free now, at infinity if the time is unknown.
 
-    `awaited` are all pods that leave the node before, and `weight` is their number plus that of their devices.
+    `awaited` are all pods that leave the node before. `weight` counts those without a known end, and their devices.
     """
 
     time: float
     weight: int
     awaited: tuple[PodEnd, ...]
+
+
+class _KeptSlots(NamedTuple):
+    """The slots of a node `until` some time. Where a job has holds or members they are for that `job` alone."""
+
+    slots: list[RoomSlot]
+    until: float
+    job: tuple[JobKey, float] | None
 
 
 class FreeRoom(NamedTuple):
@@ -87,7 +98,9 @@ class RoomTimes:
         self._own = {one.node for one in cluster.holds.held_for(job.key)}
         members = cluster.jobs.tally(job).nodes.values() if job.is_gang else ()
         self._special = self._own.union(*members)
-        self._kept: dict[str, tuple[float, list[RoomSlot]]] = occupants.table((RoomSlot, demand, staying))
+        self._job = job.key, since
+        self._kept: dict[str, _KeptSlots] = occupants.table((RoomSlot, demand, staying))
+        self._kept_for_job: dict[str, _KeptSlots] = occupants.table((JobKey, demand, staying))
         self._slots: dict[str, list[RoomSlot]] = {}
         self.steps = len(cluster.nodes)
 
@@ -156,59 +169,52 @@ class RoomTimes:
 
     def ends_on(self, node: str) -> list[PodEnd]:
         """Return the occupants of a node that will leave, the first one first."""
-        found = (PodEnd(time, one) for one in self._occupants.on[node] if (time := self._end(one)) is not None)
+        found = filter(None, map(self._end, self._occupants.on[node]))
         return sorted(found, key=lambda one: (one.time, one.occupant.started, one.occupant.uid))
 
     def _first_slots(self, nodes: Iterable[str]) -> FreeRoom | None:
         count, own, slots = self._preemptor.count, self._own, self._slots
-        every = (
-            (time, weight if time == inf else 0, node not in own, node)
-            for node in nodes
-            for time, weight, _ in slots[node]
-        )
+        every = ((time, weight, node not in own, node) for node in nodes for time, weight, _ in slots[node])
         pods = Counter(one[-1] for one in heapq.nsmallest(count, every))
         if pods.total() < count:
             return None
         return FreeRoom(dict(pods), {node: slots[node][number - 1].awaited for node, number in pods.items()})
 
     def _slots_on(self, node: str, counts: NodeCounts) -> list[RoomSlot]:
-        is_plain = node not in self._special
-        if is_plain and (kept := self._kept.get(node)) and self._now <= kept[0]:
-            return kept[1]
+        table, job = (self._kept_for_job, self._job) if node in self._special else (self._kept, None)
+        if (kept := table.get(node)) and self._now <= kept.until and kept.job == job:
+            return kept.slots
         ends, free, count = self.ends_on(node), dict(counts.free), self._preemptor.count
-        slots, weight = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count), 0
-        for number, (time, one) in enumerate(ends, start=1):
-            weight += 1 + one.size
+        slots = [RoomSlot(-inf, 0, ())] * min(pods_within(counts.need, free), count)
+        for number, end in enumerate(ends, start=1):
+            gain = end.occupant.gain
             for name in free:
-                free[name] += one.gain.get(name, 0)
+                free[name] += gain.get(name, 0)
             if (more := min(pods_within(counts.need, free), count) - len(slots)) > 0:
-                slots += [RoomSlot(time, weight, tuple(ends[:number]))] * more
-        if is_plain:
-            self._kept[node] = min(map(self._holds_until, ends), default=inf), slots
+                awaited = tuple(ends[:number])
+                slots += [RoomSlot(end.time, _weight_of(awaited), awaited)] * more
+        table[node] = _KeptSlots(slots, min((one.expected_until for one in ends), default=inf), job)
         return slots
 
-    def _holds_until(self, end: PodEnd) -> float:
-        """Return until when a pod's expected end stays the same."""
-        if not end.occupant.pod.status.start_time:
-            return self._now
-        return end.time if end.time >= self._now else end.time + OVERDUE_SECONDS
-
-    def _end(self, one: Occupant) -> float | None:
+    def _end(self, one: Occupant) -> PodEnd | None:
         """Return when an occupant leaves, None for never."""
         jobs, pod, job, now = self._cluster.jobs, one.pod, self._preemptor.job, self._now
         if one.hold is not None:
             # The job's own places are lent to it in its turn.
-            return -inf if tuple(one.hold.beneficiary) == job.key else inf
+            return PodEnd(-inf if tuple(one.hold.beneficiary) == job.key else inf, one)
         if one.uid in self._staying or (job.is_gang and one.job.key == job.key and not pod.metadata.is_deleting):
             return None
+        # Until a pod has started, its end moves with the time.
+        moves_at = inf if pod.status.start_time and one.started <= now else now
         if one.node in self._own and not pod.metadata.is_deleting:
             first = run_time_of(jobs, pod).end(start_of(pod, now))
             # If the job gave up its nodes for every wrong estimate, or lent them anew, it might never start.
-            if first is not None and now <= first.time + max(first.time - self._since, OVERDUE_SECONDS):
-                return first.time
-        if (end := end_of(jobs, pod, now)) is not None:
-            return end.time if now <= end.time + OVERDUE_SECONDS else inf
-        return None if _is_agent(pod) or jobs.wanted_pods(pod) is not None else inf
+            if first is not None and now <= (until := first.time + max(first.time - self._since, OVERDUE_SECONDS)):
+                return PodEnd(first.time, one, min(until, moves_at))
+        if (end := end_of(jobs, pod, now)) is None:
+            return None if _is_agent(pod) or jobs.wanted_pods(pod) is not None else PodEnd(inf, one)
+        until = end.time if now <= end.time else end.time + OVERDUE_SECONDS
+        return PodEnd(end.time, one, min(until, moves_at)) if now <= until else PodEnd(inf, one, moves_at)
 
 
 def _tried(trials: Trials, leaving: Sequence[PodEnd], nodes: Collection[str]) -> FreeRoom | None:
@@ -223,7 +229,11 @@ def _tried(trials: Trials, leaving: Sequence[PodEnd], nodes: Collection[str]) ->
 
 
 def _weight(room: FreeRoom) -> int:
-    return sum(1 + one.occupant.size for some in room.awaited.values() for one in some if one.time == inf)
+    return sum(map(_weight_of, room.awaited.values()))
+
+
+def _weight_of(awaited: Iterable[PodEnd]) -> int:
+    return sum(1 + one.occupant.size for one in awaited if one.time == inf)
 
 
 def _is_agent(pod: Pod) -> bool:
