@@ -24,6 +24,7 @@ nav:
       - use/waiting.md
       - use/workloads.md
       - use/preemption.md
+      - use/replay.md
       - use/migrating.md
   - Nodes:
       - nodes/setup.md
