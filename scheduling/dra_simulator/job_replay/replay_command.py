@@ -67,7 +67,7 @@ def _played(replay: JobReplay, name: str) -> ReplayResult:
         with progress_bar(name, terminal) as watch:
             return replay.run(watch)
     except KeyboardInterrupt:
-        sys.stderr.write(f"interrupted after {replay.finished:,} of {counted(len(replay.rows), 'job')}: no result\n")
+        sys.stderr.write(f"interrupted after {replay.finished} of {counted(len(replay.rows), 'job')}: no result\n")
         raise
 
 

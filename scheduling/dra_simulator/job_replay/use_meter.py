@@ -2,6 +2,7 @@
 
 from array import array
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import NamedTuple
 
 from dra_scheduling.basics.mappings import add_count
@@ -184,7 +185,7 @@ class UseMeter:
 def _spans(samples: Iterator[_Sample], since: float, until: float) -> Iterator[tuple[_Sample, float]]:
     """Yield the samples with the seconds for which each holds between two times."""
     before = next(samples)
-    for one in (*samples, before._replace(time=until)):
+    for one in chain(samples, [before._replace(time=until)]):
         if (seconds := min(one.time, until) - max(before.time, since)) > 0:
             yield before, seconds
         before = one
