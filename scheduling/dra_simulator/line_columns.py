@@ -17,7 +17,7 @@ from dra_simulator.launch.nodeclaim_progress import age_text
 from dra_simulator.output import counted
 from dra_simulator.snapshots import Snapshot
 
-COMMAND_STEPS = 500_000
+COMMAND_STEPS = 200_000
 """A command holds up no scheduling, so it plays a longer line than the operator."""
 SHOWN_IN_LINE = 10
 SHOWN_NODES = 2

@@ -30,8 +30,8 @@ from dra_scheduling.queues.queue_order import ServingOrder
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.room_times import OVERDUE_SECONDS
 
-FORECAST_STEPS = 50_000
-"""In steps of the device search: about half a second. Jobs that have not started by then get no time."""
+FORECAST_STEPS = 30_000
+"""In steps of the device search: up to about a second, or 150 jobs. Those that have not started get no time."""
 CHECK_STEPS, END_STEPS, POD_STEPS, TURNS_A_STEP = 4, 12, 30, 8
 _SEARCH = SearchBudget(steps=5_000)
 _Nodes = frozenset[str]
@@ -98,13 +98,15 @@ class _Play:
         self._cannot_reserve: set[int] = set()
         self._refused: set[tuple[int | PodClass, _Nodes]] = set()
         """The kinds and classes that do not fit outside of some nodes, since the last pod ended."""
+        self._hopeful: set[tuple[int | PodClass, _Nodes]] = set()
+        """Those for which there is a node, since the last pod ended or started."""
         self._ranks: dict[int, ShareRank] = {}
         self._starts: dict[ObjectKey, float] = {}
 
     def run(self, line: Collection[WaitingJob], ends: Iterable[tuple[float, Pod]]) -> Forecast:
         holds = [(max(one.until, self._time), one) for one in self._cluster.holds if one.until is not None]
         self._ends = sorted([*ends, *holds], key=itemgetter(0))
-        self._queues = self._turns.by_queue(line, self._steps // 4)
+        self._queues = self._turns.by_queue(line, self._steps // 8)
         self._steps -= self._turns.steps
         self._take_over(line)
         while self._steps > 0:
@@ -145,6 +147,7 @@ class _Play:
 
     def _give_turns(self) -> None:
         self._refused.clear()
+        self._hopeful.clear()
         self._ranks.clear()
         candidates = {queue: self._candidates(turns) for queue, turns in self._queues.items()}
         firsts = {queue: turn for queue, turns in candidates.items() if (turn := next(turns, None))}
@@ -208,12 +211,12 @@ class _Play:
 
     def _is_refused(self, turn: PlayedTurn, closed: _Nodes) -> bool:
         """Whether it is known, or found cheaply, that the turn does not fit outside of these nodes."""
-        if (turn.kind, closed) in self._refused or (turn.pod_class, closed) in self._refused:
+        key = (turn.pod_class or turn.kind, closed)
+        if key in self._refused or (turn.kind, closed) in self._refused:
             return True
-        if self._has_node(turn, closed):
-            return False
-        self._refused.add((turn.pod_class or turn.kind, closed))
-        return True
+        if key not in self._hopeful:
+            (self._hopeful if self._has_node(turn, closed) else self._refused).add(key)
+        return key in self._refused
 
     def _has_node(self, turn: PlayedTurn, closed: _Nodes) -> bool:
         """Whether a node takes one of the turn's pods. Where that is not cheap to say, it is left to `_place`."""
@@ -248,6 +251,7 @@ class _Play:
 
     def _start(self, turn: PlayedTurn, assignments: Sequence[Assignment]) -> None:
         self._leave(turn)
+        self._hopeful.clear()
         self._ranks.clear()
         for one in assignments:
             self._started(one.pod, self._time)

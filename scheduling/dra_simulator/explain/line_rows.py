@@ -50,7 +50,7 @@ def line_row(cluster: Cluster, pod: Pod, now: str) -> LineRow | None:
 def written_line_row(cluster: Cluster, pod: Pod, now: str) -> LineRow | None:
     """Return the place in the status of the pod's group, if it has one."""
     place = stored_place(cluster, cluster.jobs.job_of(pod).key)
-    return place and _row(place, place.expected_start, _expected(place.expected_start, now), "", None)
+    return None if place is None else _row(place, place.expected_start, _expected(place.expected_start, now), "", None)
 
 
 def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[str, ...]:
