@@ -104,6 +104,17 @@ def test_gangs_and_pods_say_what_the_scheduler_wrote(tenant: Tenant) -> None:
         assert WHY["message"] in tenant.dra(*words.split(), "-o", "table").out
 
 
+def test_the_place_in_line_is_that_in_the_status_of_the_group(tenant: Tenant) -> None:
+    line = {"position": 7, "expectedStart": "2099-01-01T00:00:00Z", "reservedNodes": ["n1"]}
+    tenant.create({"apiVersion": GROUP, "kind": "PodGroup", "metadata": {"name": "told"}, "spec": {}}, {"line": line})
+    tenant.create(manifests.pod("member"), {}, annotations={"pod-group-name": "told"})
+
+    (gang,) = json.loads(tenant.dra("gangs", "told").out)
+
+    assert line.items() <= gang.items()
+    assert line.items() <= json.loads(tenant.dra("explain", "pod/member").out)["line"].items()
+
+
 def test_queues_have_the_amounts_of_their_status(tenant: Tenant) -> None:
     name = tenant.namespace
     waiting = [{"job": f"PodGroup {name}/train", "pods": 1}]

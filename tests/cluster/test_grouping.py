@@ -259,8 +259,9 @@ def test_a_waiting_group_has_its_place_in_its_status_until_it_starts(site: World
     site.create(pod_group("g", {}) | {"metadata": {"name": "g"}, "spec": {"minMember": 1}})
     site.create(manifests.pod("second", gpu) | {"metadata": {"name": "second", **member_of("g")}})
 
-    told = condition(site, "NoRoomReserved")
-    line = groups(site)[0]["status"]["line"]
+    condition(site, "NoRoomReserved")
+    status = groups(site)[0]["status"]
+    line, told = status["line"], status["conditions"][-1]
     assert told["message"] == f"position {line['position']} in line; expected to start by {line['expectedStart']}"
     assert (
         7200

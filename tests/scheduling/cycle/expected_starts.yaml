@@ -135,3 +135,31 @@ a gated pod has a position and no time:
     gated: {gpus: 1, hours: 1, waited: 2, spec: {schedulingGates: [{name: x}]}}
     a: {gpus: 1, waited: 1}
   starts: {gated: null, a: 1}
+
+a Job whose deadline passes while it waits never starts:
+  nodes: {n: {gpus: 1}}
+  objects:
+    job:
+      apiVersion: batch/v1
+      kind: Job
+      metadata: {name: w, namespace: default, uid: w}
+      spec: {activeDeadlineSeconds: 3600}
+      status: {startTime: "2030-01-01T00:59:50Z"}
+  pods:
+    run: {gpus: 1, runs: n, hours: 2}
+    doomed:
+      gpus: 1
+      waited: 2
+      metadata: {ownerReferences: [{apiVersion: batch/v1, kind: Job, name: w, uid: w, controller: true}]}
+    a: {gpus: 1, waited: 1}
+  starts: {doomed: null, a: 2}
+
+a share of a device is free before the whole:
+  nodes: {n: {}}
+  slices: [{node: n, devices: [{name: d, shared: true, has: {memory: 80}}]}]
+  pods:
+    run: {runs: n, hours: 1, wants: {requests: [{name: r, takes: {memory: 80}}], has: [{device: p/d, takes: {memory: 80}}], users: [run]}}
+    half: {hours: 2, waited: 3, wants: [{name: r, takes: {memory: 40}}]}
+    other: {hours: 5, waited: 2, wants: [{name: r, takes: {memory: 40}}]}
+    third: {hours: 1, waited: 1, wants: [{name: r, takes: {memory: 40}}]}
+  starts: {half: 1, other: 1, third: 3}

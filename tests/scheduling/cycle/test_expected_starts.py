@@ -12,9 +12,12 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import cluster_of
+from dra_cases.gpu_clusters import objects_of as gpu_objects
 from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.line_places import is_outdated, line_places
 from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.podgroups import LinePlace
 from dra_simulator.job_replay.player import JobReplay, play
@@ -47,6 +50,42 @@ def test_a_long_line_has_times_at_its_front_and_positions_throughout() -> None:
     assert line.forecast.is_cut
     assert 10 < told < 100
     assert starts == [time_of(NOW + HOUR * number) for number in range(1, told + 1)] + [""] * (300 - told)
+
+
+def decided(world: Json, *minutes: float) -> Scheduler:
+    loop = Scheduler()
+    for value in gpu_objects(timed(world)):
+        loop.observe(ObjectChanged(value), NOW)
+    loop.observe(LeadershipChanged(is_leading=True), NOW)
+    for now in (NOW + 60 * one for one in minutes):
+        while not loop.decide(now).is_empty:
+            pass
+    return loop
+
+
+def test_a_job_with_a_reservation_is_told_its_nodes_and_their_time() -> None:
+    loop = decided(CASES["a gang reserves, and only a short job passes it"], 0, 20)
+
+    places = line_places(loop.cluster, NOW + 1200, DEFAULT_WAIT).places
+
+    assert list(places.values()) == [
+        LinePlace(1, time_of(NOW + 4 * HOUR), ("n-00", "n-01")),
+        LinePlace(2, time_of(NOW + 5 * HOUR)),
+        LinePlace(3, time_of(NOW + HOUR)),
+    ]
+
+
+def test_a_job_with_victims_starts_after_their_grace_period() -> None:
+    pods = {
+        "run": {"gpus": 1, "runs": "n", "hours": 9, "grace": 120},
+        "urgent": {"gpus": 1, "priority": 10, "hours": 1},
+        "next": {"gpus": 1},
+    }
+    loop = decided({"nodes": {"n": {"gpus": 1}}, "pods": pods}, 0)
+
+    places = line_places(loop.cluster, NOW, DEFAULT_WAIT).places
+
+    assert [seconds_of(one.expected_start) - NOW for one in places.values()] == [120, 120 + HOUR]
 
 
 def burst(seed: int, teams: tuple[str, ...] = ("",)) -> Week:
