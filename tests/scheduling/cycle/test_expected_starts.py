@@ -11,6 +11,7 @@ from dra_bench.weeks import Week, objects_of
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_builders.timed_worlds import HOUR, timed
+from dra_cases.backlogs import Backlog
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.gpu_clusters import objects_of as gpu_objects
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -18,6 +19,7 @@ from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.line_places import is_outdated, line_places
 from dra_scheduling.cycle.reserve import DEFAULT_WAIT
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.podgroups import LinePlace
 from dra_simulator.job_replay.player import JobReplay, play
@@ -142,6 +144,26 @@ def test_forecasts_change_nothing_that_the_loop_decides_or_remembers(teams: tupl
         return [*seen, result.jobs, result.loop.steps]
 
     assert states(forecasts=True) == states(forecasts=False)
+
+
+def test_a_forecast_changes_no_placement_where_nodes_are_ranked_by_kinds() -> None:
+    def places(*, forecasts: bool) -> list[str]:
+        world = Backlog({"nodes": {"n": {"count": FEW_NODES + 2, "gpus": 2, "cpu": 16}}})
+        world.submit("huge", gpus=3, spec={"activeDeadlineSeconds": HOUR})
+        found: list[str] = []
+        for turn in range(5):
+            names = {cpu: f"p{turn}x{cpu}" for cpu in range(1, FEW_CLASSES + 3)}
+            for cpu, name in names.items():
+                world.submit(name, gpus=1, cpu=cpu, spec={"activeDeadlineSeconds": HOUR})
+            world.settle()
+            found += [one.spec.node_name for one in world.pods]
+            for name in names.values():
+                world.end(name)
+            if forecasts and turn == 3:
+                line_places(world.scheduler.cluster, world.now, DEFAULT_WAIT)
+        return found
+
+    assert places(forecasts=True) == places(forecasts=False)
 
 
 def test_a_job_that_moves_up_a_long_line_is_told_few_positions() -> None:
