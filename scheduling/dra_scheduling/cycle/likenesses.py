@@ -1,6 +1,7 @@
 """What makes two refused jobs equal: the nodes and the search for victims give both the same answer."""
 
 import re
+from collections import Counter
 from collections.abc import Sequence
 from hashlib import blake2b
 
@@ -18,7 +19,7 @@ from dra_scheduling.jobs.membership import member_rank
 from dra_scheduling.jobs.run_times import run_time_of
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.jobs.system_pods import is_system_pod
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 
@@ -43,8 +44,11 @@ def likeness_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Likeness | N
     # Its other pods are no victims for it, and decide its place in the line.
     own = job.key if holds or (not job.is_gang and jobs.size(job) > 1) else None
     policies = job.preemption_policy, sorted({pod.spec.preemption_policy for pod in pods})
+    # A pod's class does not tell whether others use the same claim, and so need no further devices.
+    users = Counter(key for pod in pods for key in claim_keys(pod).values())
+    shared = sorted(key for key, count in users.items() if count > 1)
     return Likeness(
-        pods=_digest((sorted(filter(None, members)), job.root)),
+        pods=_digest((sorted(filter(None, members)), job.root, *shared)),
         terms=_digest((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,

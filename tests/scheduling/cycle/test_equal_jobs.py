@@ -12,6 +12,7 @@ from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.waiting_sets import MOST_SETS
 from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
 from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.pods import PodResourceClaim
 
 NO_RESERVATIONS = SchedulerSettings(reservation_seconds=-1)
 KINDS = {
@@ -89,6 +90,21 @@ def test_gangs_have_no_turn_until_all_their_pods_have_room() -> None:
         world.settle()
 
     assert (jobs(world.turns), jobs(world.started)) == (["w0"], ["w0"] * 3)
+
+
+def test_a_gang_that_shares_one_claim_does_not_wait_behind_one_with_a_claim_for_each_pod() -> None:
+    world = full({}, {})
+    for name in ("apart", "sharing"):
+        world.submit(name, size=2, gpus=1)
+    # This claim has a controller, so it goes by the pod's name for it, like those of the other gang.
+    named = (PodResourceClaim(name="gpu", resource_claim_name="sharing-0-gpu"),)
+    world.put(*(replace(one, spec=replace(one.spec, resource_claims=named)) for one in world.pods[-2:]))
+    waiting(world, 8)
+
+    world.end("r0")
+    world.settle()
+
+    assert world.started == ["sharing-0", "sharing-1"]
 
 
 def test_a_job_behind_one_that_anti_affinity_keeps_out_by_now_still_starts() -> None:
