@@ -113,6 +113,7 @@ class Reservations(LoopPart):
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
         cluster.jobs.watchers.append(self._regrouped)
+        cluster.jobs.time_watchers.append(self._retimed)
 
     def saved(self) -> Mapping[str, object]:
         """Return the lines, and what is known of the reservations beside their holds."""
@@ -230,6 +231,10 @@ class Reservations(LoopPart):
     def _regrouped(self, pods: Iterable[Pod]) -> None:
         if self._lines.pods and any(pod.metadata.uid in self._lines.pods for pod in pods):
             self._doubt()
+
+    def _retimed(self, pods: Iterable[Pod]) -> None:
+        if self._jobs and any(self._reserved.on(pod.spec.node_name) for pod in pods):
+            self._due = 0.0
 
     def _doubt(self) -> None:
         """Have the rules asked again at the next review."""

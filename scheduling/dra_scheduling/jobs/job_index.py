@@ -82,6 +82,8 @@ class JobIndex:
         self.priority_classes: dict[str, PriorityClass] = {}
         self.watchers: list[JobWatcher] = []
         """Each is called with the pods whose job has changed although they have not."""
+        self.time_watchers: list[JobWatcher] = []
+        """Each is called with the pods of which a group or an owner gives other run times."""
         self.group_watchers: list[Callable[[JobKey], object]] = []
         """Each is called with a group when it, or one of its members, changes."""
         self._described: dict[JobKey, Job] = {}
@@ -359,6 +361,8 @@ class JobIndex:
         """Follow new run times. A pod that waits may end in time for reserved room now."""
         pods, placements = self._pods(keys), self._placements
         placements.touch_nodes_of(pod.key for pod in pods)
+        for watcher in self.time_watchers:
+            watcher(pods)
         waiting = [pod for pod in pods if not (pod.spec.node_name or placements.takes_room(pod.metadata.uid))]
         for watcher in self.watchers if waiting else ():
             watcher(waiting)

@@ -218,6 +218,15 @@ pods that do not end are given up on, until they end:
     - {end: [x, y]}
     - *reserves
 
+a shorter estimate on the group of an awaited pod ends the lending sooner:
+  nodes: *one
+  pods: {x: {gpus: 1, runs: a, started: 0, group: h}, big: {gpus: 2}}
+  groups: {h: {min: 1, metadata: {annotations: {dra-scheduler.dev/expected-run-time: 30d}}}}
+  steps:
+    - {wait: 15, reserved: {a: big}}
+    - {change: {groups: {h: {min: 1, metadata: {annotations: {dra-scheduler.dev/expected-run-time: 1h}, creationTimestamp: "2029-12-31T23:59:50Z"}}}}}
+    - {add: {pods: {long: {gpus: 1, limit: 600}}}, says: {long: reserved for Pod default/big}}
+
 an estimate that is overrun keeps the room, and lends it no more:
   pods: {x: {gpus: 1, runs: a, started: 0, takes: 30, limit: 600}, y: {gpus: 2, runs: b, started: 0, limit: 100}, big: {gpus: 2}}
   steps:
