@@ -25,6 +25,8 @@ from dra_scheduling.victims.trials import Trials
 
 OVERDUE_SECONDS = 900.0
 """A pod that is overdue for longer has no known end."""
+HORIZON_SECONDS = 14 * 86_400.0
+"""A later end counts as unknown: such a limit is a formality, and room would stand idle until then."""
 TRIAL_STEPS = 200_000
 TRIED_DOMAINS = 4
 
@@ -206,12 +208,15 @@ class RoomTimes:
             return None
         # Until a pod has started, its end moves with the time.
         moves_at = inf if pod.status.start_time and one.started <= now else now
+        end = end_of(jobs, pod, now)
+        if end is not None and end.time > now + HORIZON_SECONDS:
+            return PodEnd(inf, one, min(end.time - HORIZON_SECONDS, moves_at))
         if one.node in self._own and not pod.metadata.is_deleting:
             first = run_time_of(jobs, pod).end(start_of(pod, now))
             # If the job gave up its nodes for every wrong estimate, or lent them anew, it might never start.
             if first is not None and now <= (until := first.time + max(first.time - self._since, OVERDUE_SECONDS)):
                 return PodEnd(first.time, one, min(until, moves_at))
-        if (end := end_of(jobs, pod, now)) is None:
+        if end is None:
             return None if _is_agent(pod) or jobs.wanted_pods(pod) is not None else PodEnd(inf, one)
         until = end.time if now <= end.time else end.time + OVERDUE_SECONDS
         return PodEnd(end.time, one, min(until, moves_at)) if now <= until else PodEnd(inf, one, moves_at)

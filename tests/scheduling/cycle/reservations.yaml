@@ -271,3 +271,11 @@ the setting turns it off:
   seconds: -1
   pods: *lone
   steps: [{wait: 600, reserved: {}}]
+
+a limit of a year keeps room idle no longer than no limit does:
+  nodes: {a: {gpus: 2}}
+  pods: {notebook: {gpus: 1, runs: a, started: 0, limit: 525600}, big: {gpus: 2}}
+  steps:
+    - {wait: 15, reserved: {a: big}, says: {big: "at an unknown time"}}
+    - {add: {pods: {small: {gpus: 1}}}}
+    - {wait: 721, reserved: {}, started: {small: a}}
