@@ -18,6 +18,7 @@ from dra_simulator.unrendered import is_kustomization, not_applied, unrendered_f
 
 MOST_WARNINGS = 20
 EXPECTED_TIME = "expected a time such as 2026-02-03T04:05:06Z (RFC 3339)"
+TABLE_ADVICE = "a table of jobs is played by `dra simulate CLUSTER --jobs TABLE`"
 SUFFIXES = frozenset({".yaml", ".yml", ".json"})
 
 
@@ -103,6 +104,8 @@ def _everything_in(path: str, warnings: list[InputProblem]) -> Iterator[Manifest
                     yield None
                 elif found is _Found.BY_NAME and is_kustomization(file, document):
                     yield not_applied(file)
+                elif _is_table(file, document):
+                    yield InputProblem(file, place, "$", f"expected objects, got a table: {TABLE_ADVICE}")
                 else:
                     yield from _contents(file, place, document)
         except UnusableInputError as error:
@@ -146,6 +149,11 @@ def _documents_of(file: str, warnings: list[InputProblem], text: str = "") -> It
 
 def _is_something_else(document: object) -> bool:
     return not isinstance(document, Mapping) or not ("kind" in document or "metadata" in document)
+
+
+def _is_table(file: str, document: object) -> bool:
+    """Whether this is a CSV or the output of `sacct`, which YAML takes for one long text."""
+    return isinstance(document, str) and (file.lower().endswith((".csv", ".tsv")) or document.startswith("JobID|"))
 
 
 def _contents(file: str, place: str, document: object) -> Iterator[Manifest | InputProblem | str]:

@@ -19,6 +19,13 @@ def near_keys(wanted: ObjectKey, keys: Collection[ObjectKey]) -> list[ObjectKey]
     return []
 
 
+def name_among(name: str, names: Iterable[str]) -> str | None:
+    """Return the object that somebody means: names of objects have no capitals, spaces or underscores."""
+    known = set(names)
+    plain = "-".join(name.casefold().replace("_", " ").split())
+    return next((one for one in (name, plain) if one in known), None)
+
+
 def _near_names(name: str, names: Iterable[str]) -> list[str]:
     """Return a few names that begin with this one, else the most similar ones."""
     known = set(names)

@@ -11,6 +11,7 @@ import msgspec
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.record import InvalidRecordingError
 from dra_scheduling.cycle.replay import Divergence, Replayed, replay
+from dra_simulator.load import TABLE_ADVICE
 from dra_simulator.output import Block, Table, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
 
@@ -38,7 +39,8 @@ def _replayed(name: str) -> Replayed:
     try:
         return replay(_lines(Path(name)))
     except InvalidRecordingError as error:
-        raise UnusableInputError(InputProblem(name, "recording", "-", str(error))) from error
+        advice = f"; {TABLE_ADVICE}" if name.lower().endswith((".csv", ".tsv", ".txt")) else ""
+        raise UnusableInputError(InputProblem(name, "recording", "-", f"{error}{advice}")) from error
     except (OSError, EOFError) as error:
         message = f"expected a file that can be read: {error}"
         raise UnusableInputError(InputProblem(name, "file", "-", message)) from error

@@ -9,7 +9,7 @@ from dra_builders.shorthand import Json, merged
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.command import as_list, dra
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.jobs.time_terms import CHECKPOINT_ANNOTATION, RUN_TIME_ANNOTATION
+from dra_scheduling.jobs.time_terms import CHECKPOINT_ANNOTATION, KAI_RUN_TIME_ANNOTATION, RUN_TIME_ANNOTATION
 
 WORLD: Json = {
     "pools": {},
@@ -86,3 +86,15 @@ def test_check_and_explain_name_the_annotations_that_are_ignored() -> None:
     ):
         assert '"2 hours" is ignored: expected a positive duration' in out.replace('\\"', '"')
         assert '"noon" is ignored: expected a time' in out.replace('\\"', '"')
+
+
+@pytest.mark.parametrize(("hours", "is_named"), [(None, True), (2, False)])
+def test_explain_names_the_wrong_run_time_of_a_running_pod_if_there_is_no_expected_start(
+    *, hours: int | None, is_named: bool
+) -> None:
+    wrong = {"hours": hours, "metadata": {"annotations": {KAI_RUN_TIME_ANNOTATION: "4"}}}
+
+    found = json.loads(run("explain", "pod", "member-00", change={"pods": {"run": wrong}}, output="json"))
+
+    assert (found["line"]["expectedStart"] is None) == is_named
+    assert ["/run: " in one and '"4" is ignored' in one for one in found.get("ignored", ())] == [True] * is_named

@@ -118,7 +118,7 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
     if snapshot.is_partial:
         return _as_written(snapshot, cluster, pod)
     explanation = explain_with_supply(cluster, pod, snapshot.now, eviction_of(snapshot.arguments))
-    explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod))
+    explanation = replace(explanation, ignored=ignored_times(snapshot, cluster, pod, explanation.line))
     return explanation_as_json(explanation), explanation_blocks(explanation)
 
 

@@ -1,5 +1,6 @@
 """A pending pod's place in line, and the annotations about its run that are ignored."""
 
+from collections.abc import Iterable
 from math import inf
 
 from dra_scheduling.basics.reasons import in_short
@@ -8,13 +9,15 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.line_places import SHOWN_NODES, LinePlaces, stored_place
 from dra_scheduling.cycle.waiting_line import line_of
 from dra_scheduling.jobs.run_times import run_time_of
-from dra_scheduling.jobs.time_terms import time_problems
+from dra_scheduling.jobs.time_terms import CHECKPOINT_ANNOTATION, time_problems
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.podgroups import LinePlace
 from dra_scheduling.model.pods import Pod
 from dra_simulator.explain.workload_pods import WorkloadIndex
 from dra_simulator.line_columns import places_in, start_text
 from dra_simulator.snapshots import Snapshot
+
+SHOWN_OF_OTHERS = 5
 
 
 class LineRow(Value, frozen=True, kw_only=True):
@@ -53,13 +56,27 @@ def written_line_row(cluster: Cluster, pod: Pod, now: str) -> LineRow | None:
     return None if place is None else _row(place, place.expected_start, _expected(place.expected_start, now), "", None)
 
 
-def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[str, ...]:
-    """Return each run time or checkpoint that cannot be read: of the pod, its group and its owners."""
-    return tuple(
-        f"{subject}: annotation {key}: {problem}"
-        for subject, meta in WorkloadIndex(snapshot, cluster).metadata_around(pod).items()
-        for key, problem in time_problems(meta.annotations)
-    )
+def ignored_times(snapshot: Snapshot, cluster: Cluster, pod: Pod, line: LineRow | None = None) -> tuple[str, ...]:
+    """Return each run time or checkpoint that cannot be read: of the pod, its group and its owners.
+
+    If `line` has no expected start, a few run times of running pods follow, since they may be the cause.
+    """
+    index = WorkloadIndex(snapshot, cluster)
+
+    def problems(pods: Iterable[Pod], without: str = "") -> dict[str, None]:
+        return dict.fromkeys(
+            f"{subject}: annotation {key}: {problem}"
+            for one in pods
+            for subject, meta in index.metadata_around(one).items()
+            for key, problem in time_problems(meta.annotations)
+            if key != without
+        )
+
+    own = problems([pod])
+    if line is None or line.expected_start:
+        return tuple(own)
+    running = (one for one in snapshot.of(Pod) if one.spec.node_name and not one.is_finished)
+    return (*own, *[one for one in problems(running, CHECKPOINT_ANNOTATION) if one not in own][:SHOWN_OF_OTHERS])
 
 
 def _row(place: LinePlace, start: str, text: str, queue: str, length: int | None) -> LineRow:

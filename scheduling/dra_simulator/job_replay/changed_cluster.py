@@ -29,6 +29,7 @@ from dra_scheduling.wire import KubernetesObject
 from dra_simulator.admission import HOSTNAME
 from dra_simulator.identity import with_uid
 from dra_simulator.load import Loaded, Manifest
+from dra_simulator.near_names import name_among
 from dra_simulator.output import counted
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.replay_flags import AmountChange
@@ -112,7 +113,7 @@ def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]
 def with_terms(objects: Objects, field: str, change: AmountChange) -> list[KubernetesObject]:
     """Return the objects with another `quota` or `limit` of GPUs for a queue."""
     queues = {one.name: one for one in objects if isinstance(one, Queue)}
-    if (queue := queues.get(change.name)) is None:
+    if (queue := queues.get(name_among(change.name, queues) or "")) is None:
         known = in_short(sorted(queues), SHOWN) or "there is none"
         raise _refusal(f"--{field}", f"expected a Queue of the files ({known}), got {change.name!r}")
     spec, resources = queue.spec, queue.spec.resources or QueueResources()

@@ -14,6 +14,7 @@ from dra_scheduling.model.podgroups import DEFAULT_QUEUE
 from dra_simulator.job_replay.gpu_supply import GpuSupply
 from dra_simulator.job_replay.replay_options import ReplayOptions
 from dra_simulator.job_tables.rows import JobRow
+from dra_simulator.near_names import name_among
 from dra_simulator.output import counted
 from dra_simulator.problems import InputProblem, UnusableInputError
 
@@ -88,7 +89,7 @@ class JobShapes:
         tree = self._cluster.queues
         if not tree:
             return name or DEFAULT_QUEUE
-        found = _among(name or DEFAULT_QUEUE, tree.objects)
+        found = name_among(name or DEFAULT_QUEUE, tree.objects)
         if found is None:
             leaves = [one for one in tree.objects if not tree.children(one)]
             got = repr(name) if name else f"none, and there is no Queue {DEFAULT_QUEUE}"
@@ -102,7 +103,7 @@ class JobShapes:
         given = {key.casefold(): value for key, value in self._options.device_classes}
         there = [one for one, gpus in self._offered.items() if gpus]
         wanted = given.get(name.casefold(), name)
-        found = _among(wanted, there) if wanted else self._default_class(there)
+        found = name_among(wanted, there) if wanted else self._default_class(there)
         if found is not None:
             return found
         expected = "a DeviceClass or extended resource that some node has"
@@ -150,13 +151,6 @@ def _offered(cluster: Cluster) -> dict[str, int]:
     resources.update(one.spec.extended_resource_name for one in cluster.classes.classes.values())
     names = sorted({*cluster.classes.classes, *filter(is_explicit_name, resources)})
     return {name: GpuSupply(cluster, [name]).largest() for name in names}
-
-
-def _among(name: str, names: Iterable[str]) -> str | None:
-    """Return the object that a table means: names of objects have no capitals, spaces or underscores."""
-    known = set(names)
-    plain = "-".join(name.casefold().replace("_", " ").split())
-    return next((one for one in (name, plain) if one in known), None)
 
 
 def _choices(name: str, names: Sequence[str]) -> str:

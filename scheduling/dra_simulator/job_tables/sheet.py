@@ -22,6 +22,7 @@ _NEEDED = {
 _LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
 _DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
 _STEP = re.compile(r"[0-9][0-9_+]*\.")
+_SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
 _DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
 """Columns with the day of an arrival whose own column has only the time of day."""
 _TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
@@ -139,6 +140,8 @@ def _header_of(lines: Sequence[str]) -> tuple[int, str, list[str]]:
                 return index, separator, titles
             if len(fields) > len(best[1]):
                 best = (index, fields, titles)
+    if written and _SACCT_ROW.match(written[0][1]):
+        raise BrokenTextError(f"line {written[0][0] + 1}", "expected a header, got a job: run sacct without --noheader")
     index, fields, titles = best
     if fields:
         got = ", ".join(filter(None, titles))[:200]

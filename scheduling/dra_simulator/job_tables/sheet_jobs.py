@@ -123,7 +123,7 @@ class _RowReader:
         if self._running:
             yield f"{counted(self._running, 'job')} had not ended: the run time so far is used"
         for field in self._as_seconds:
-            yield f"{sheet.columns[field]} has no unit, and is read as seconds"
+            yield f"{sheet.columns[field]} has no unit, and is read as seconds: for hours, end its name with (h)"
         if self._has_clocks:
             yield f"{sheet.columns[JobField.SUBMIT]} has no dates, so its times count from one and the same midnight"
         if sheet.is_sacct and JobField.PRIORITY in sheet.columns:

@@ -64,6 +64,7 @@ def test_more_nodes_can_be_asked_for_in_many_ways(change):
         "--scoring kube --no-evict",
         "no-queues",
         "quota=a=8",
+        "quota=A=8",
         "quota.a=+8, reservation=off",
         "a.quota=8",
         "quotas.json",
@@ -159,6 +160,15 @@ def test_what_is_missing_is_named(words, message):
 
     assert (ended.code, ended.out) == (2, "")
     assert message in ended.err
+
+
+@pytest.mark.parametrize(("name", "text"), [("week.csv", JOBS), ("week.txt", "JobID|Submit|Elapsed\n7|0|60\n")])
+@pytest.mark.parametrize("words", [("simulate", "cluster.json"), ("simulate", "--jobs", "cluster.json"), ("replay",)])
+def test_a_table_in_the_wrong_place_is_pointed_to_its_flag(write, words, name, text):
+    ended = dra(*words, write(name, text))
+
+    assert ended.code == 2
+    assert "`dra simulate CLUSTER --jobs TABLE`" in ended.err
 
 
 def test_unknown_queues_and_classes_are_named_by_line(write):

@@ -251,7 +251,7 @@ def test_what_is_left_out_or_assumed_is_noted(read):
     assert table.notes == (
         "line 4 is left out as a row of totals",
         "left out: 1 job that never ran",
-        "column 2 (duration) has no unit, and is read as seconds",
+        "column 2 (duration) has no unit, and is read as seconds: for hours, end its name with (h)",
         "columns that are not read: limt",
     )
 

@@ -86,6 +86,7 @@ def test_raw_columns_are_seconds_and_minutes(write):
         (OUTPUT.replace("|cpus|", "|a|b|"), r"line 10: expected 12 cells .* leave that column out"),
         (OUTPUT.replace("mem=1T", "mem=lots"), r'line 8: column 12 \(AllocTRES\): .* got "mem=lots"'),
         (only("JobID", "Submit", "Elapsed"), "line 1: expected a column for the size"),
+        (OUTPUT.partition("\n")[2], "line 1: expected a header, got a job: run sacct without --noheader"),
         ("JobID           JobName  Partition\n------------ ---------- ----------\n", "fixed width: use `sacct"),
     ],
 )
