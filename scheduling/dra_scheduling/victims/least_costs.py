@@ -20,7 +20,7 @@ class LeastCosts:
 
     def of_any(self, pods: Iterable[Occupant]) -> Cost:
         """Return a bound for the sets that have one of these pods."""
-        return min([self._of_gang(one) or self._of_pod(one) for one in pods], default=Cost())
+        return least_of([self._of_gang(one) or self._of_pod(one) for one in pods])
 
     def of_enough(self, pods: Sequence[Occupant], lacking: Mapping[str, int]) -> Cost:
         """Return a bound for the sets that free these amounts. `pods` are in the order of tiers; the last is needed."""
@@ -66,6 +66,11 @@ class LeastCosts:
                 priorities = sum([each.standing.priority for each in pods])
                 self._gangs[key] = Cost(0, self._tiers[one.standing], loss, len(pods), 1, priorities, age)
         return self._gangs[key]
+
+
+def least_of(costs: Sequence[Cost]) -> Cost:
+    """Return a bound for all of these. Its `pods` are the fewest of any, which tells whether one pod might do."""
+    return min(costs)._replace(pods=min([one.pods for one in costs])) if costs else Cost()
 
 
 def _fewest(gains: Sequence[tuple[int, int]], amount: int) -> int:

@@ -9,7 +9,7 @@ from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.bounds import DemandRooms, RoomBound
-from dra_scheduling.victims.least_costs import LeastCosts
+from dra_scheduling.victims.least_costs import LeastCosts, least_of
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
@@ -78,7 +78,7 @@ class Candidates:
         for node in occupants.on:
             if node not in counted:
                 least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
-                heap.append((min(least, *self._first_remote) if self._first_remote else least, node))
+                heap.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
             elif isinstance(known := counted[node][0], Cost):
                 heap.append((known, node))
             else:
@@ -115,7 +115,7 @@ class Candidates:
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
         if bound.is_met:
-            return min([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote], default=Cost())
+            return least_of([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote])
         paid: list[Occupant] = []
         for tier, group in groupby(pods, key=lambda one: tiers[one.standing]):
             some = list(group)
