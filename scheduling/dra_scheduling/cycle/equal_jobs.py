@@ -21,7 +21,9 @@ from dra_scheduling.model.holds import MOVE, RESERVATION, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 
-FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS | ClusterEvent.CHARGES
+COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
+"""What `StartChances` counts. A job that waits for none of this would have more turns in a set than alone."""
+FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
 FEW_JOBS, EAGER_TRIES = 2, 10
 """While no more jobs wait, each change brings their messages up to date, for so many tries."""
 LONGEST_SILENCE = 1_800.0
@@ -126,7 +128,7 @@ class EqualJobs:
     def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:
         cluster, pods = self._cluster, [one.pod for one in entries]
         # A plan for new nodes takes all refused pods at once, and remembers its own answer to each.
-        if (self._has_plans and cluster.inventory.pools) or not outcome.wake & FREES_ROOM:
+        if (self._has_plans and cluster.inventory.pools) or not outcome.wake & COUNTED:
             return None
         if any(self._queue.failures_of(one.uid).count or cluster.placements.promise_of(one.uid) for one in entries):
             return None
