@@ -1,6 +1,7 @@
 """`dra gangs`: lists the groups and the other waiting jobs of a cluster or of files, and changes nothing."""
 
 import argparse
+import sys
 from collections import Counter
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from typing import Any
@@ -23,7 +24,7 @@ from dra_simulator.kind_words import Named
 from dra_simulator.launch.nodeclaim_progress import age_text
 from dra_simulator.line_columns import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
 from dra_simulator.listings import Listing, run_listing
-from dra_simulator.output import Block, Table
+from dra_simulator.output import Block, Table, chosen_format
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.queues import first_of
 from dra_simulator.snapshots import ReadScope, Snapshot
@@ -45,7 +46,9 @@ def _listing(snapshot: Snapshot) -> Listing:
     arguments, cluster = snapshot.arguments, snapshot.cluster
     line, named = places_of(snapshot), Named(arguments.name)
     groups = {JobKey(one["namespace"], one["name"], one["kind"]): one for one in gang_records(cluster, {})}
-    others = dict(_other_jobs(cluster, line.jobs, groups))
+    # Programs take each record of the list for a group.
+    is_for_program = chosen_format(arguments.output, sys.stdout) in {"json", "yaml"} and not arguments.name
+    others = {} if is_for_program else dict(_other_jobs(cluster, line.jobs, groups))
     known, items, is_selected = [], {}, _selection(snapshot)
     for key, one in (groups | others).items():
         if arguments.namespace in {None, key.namespace} and is_selected(key):

@@ -214,6 +214,7 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
     for copy in ("cluster.yaml", "my-cluster"):
         shutil.copy(CLUSTER, copy)
     Path("new-job.yaml").write_text(json.dumps(JOB))
+    Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
     with _OneKindOfGroup(yaml.safe_load(dra("dump", "-f", "cluster.yaml").out)["items"]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         text = ""
@@ -232,7 +233,7 @@ def test_explain_says_that_there_are_no_nodes() -> None:
     def said() -> str:
         return dra("explain", "pod/p", "-f", "-", "-o", "table", text=json.dumps(pod)).out
 
-    assert said() == "Pod default/p: pending\n\n0/0 nodes fit: the cluster has no nodes\n"
+    assert said() == "Pod default/p: pending\n\nPosition 1 of 1 in line\n\n0/0 nodes fit: the cluster has no nodes\n"
     pod["spec"] = pod["spec"] | {"nodeName": "gone"}
     assert "no nodes" not in said()
 

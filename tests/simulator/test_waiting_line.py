@@ -39,8 +39,9 @@ def test_gangs_and_queues_list_groups_and_lone_pods_with_their_places() -> None:
 
     gangs, (queue,) = json.loads(run("gangs", output="json")), json.loads(run("queues", output="json"))
 
-    assert [(one["kind"], one["name"]) for one in gangs] == [("PodGroup", "g"), ("Pod", "lone"), ("Pod", "last")]
-    for records in (gangs, queue["line"]):
+    assert [(one["kind"], one["name"]) for one in gangs] == [("PodGroup", "g")]
+    named = [one for name in ("lone", "last") for one in json.loads(run("gangs", name, output="json"))]
+    for records in (gangs + named, queue["line"]):
         assert [(one["position"], one["expectedStart"]) for one in records] == expected
 
 
