@@ -11,6 +11,14 @@ of three leaders only the one starts whose workers fit:
     a long image pull: {seconds: 3000, held: {n1: 2}, charged: {default-queue: 4}}
     one worker is created: {creates: [llm-0-1], seconds: 2}
     the other one too: {creates: [llm-0-2], binds: 2 llm-0-*, held: {}}
+
+a new node takes one more leader, and a stranger gets the rest:
+  world: {nodes: {n1: {gpus: 4}}}
+  workloads: {llm: {kind: lws, replicas: 3}}
+  steps:
+    leaders: {creates: ['llm-?'], binds: llm-0@n1}
+    strangers: {pods: {stranger: {count: 2}}, binds: 1 stranger-*}
+    workers: {creates: [llm-0-*], binds: 2 llm-0-*, held: {}}
     more room: {adds: {nodes: {n2: {gpus: 4}}}, binds: '1 stranger-*, llm-1@n2', held: {n2: 2}}
 
 the quota of the workers is held:
