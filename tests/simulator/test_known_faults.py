@@ -32,6 +32,7 @@ def restarted(played):
     again = SimulatedCluster(played.api.objects.values(), SETTINGS, (), time_of(played.api.time))
     again.evictions = copy(played.evictions)
     vars(again.evictions)["_api"] = again.api
+    again.api.watchers.append(again.evictions._observe)  # noqa: SLF001  it moves to the new API
     return again
 
 
