@@ -1,0 +1,73 @@
+"""Merge patches and strategic ones. The result shares what the patch leaves alone."""
+
+from typing import Any
+
+from dra_apiserver.statuses import bad_request
+from dra_kube.api import Json
+
+_MERGE_KEYS = {
+    "conditions": "type",
+    "ownerReferences": "uid",
+    "containers": "name",
+    "initContainers": "name",
+    "resourceClaims": "name",
+    "resourceClaimStatuses": "name",
+    "schedulingGates": "name",
+    "volumes": "name",
+    "reservedFor": "uid",
+    "addresses": "type",
+    "podIPs": "ip",
+    "hostIPs": "ip",
+}
+"""By what the entries of a list are matched. Other lists are replaced, except finalizers, which are a set."""
+_DELETE_FROM = "$deleteFromPrimitiveList/"
+
+
+def merged(before: Any, patch: Any) -> Any:
+    """Return the result of a JSON merge patch (RFC 7386)."""
+    if not isinstance(patch, dict):
+        return patch
+    after = dict(before) if isinstance(before, dict) else {}
+    for key, value in patch.items():
+        if value is None:
+            after.pop(key, None)
+        else:
+            after[key] = merged(after.get(key), value)
+    return after
+
+
+def strategically_merged(before: Any, patch: Json) -> Json:
+    """Return the result of a strategic merge patch."""
+    after = dict(before) if isinstance(before, dict) and patch.get("$patch") != "replace" else {}
+    for key, value in patch.items():
+        if key.startswith(_DELETE_FROM):
+            name = key.removeprefix(_DELETE_FROM)
+            after[name] = [one for one in after.get(name, ()) if one not in value]
+        elif key.startswith("$"):
+            continue
+        elif value is None:
+            after.pop(key, None)
+        elif isinstance(value, dict):
+            after[key] = strategically_merged(after.get(key), value)
+        elif key == "finalizers":
+            after[key] = list(dict.fromkeys((*value, *after.get(key, ()))))
+        elif key in _MERGE_KEYS:
+            after[key] = _merged_list(after.get(key) or [], value, _MERGE_KEYS[key])
+        else:
+            after[key] = value
+    return after
+
+
+def _merged_list(before: list[Json], patch: list[Json], key: str) -> list[Json]:
+    if any(key not in one for one in patch):
+        raise bad_request(f"an entry of a list does not contain its merge key {key}")
+    entries = {one[key]: one for one in before}
+    added = []
+    for one in patch:
+        if one.get("$patch") == "delete":
+            entries.pop(one[key], None)
+        elif one[key] in entries:
+            entries[one[key]] = strategically_merged(entries[one[key]], one)
+        else:
+            added.append(strategically_merged(None, one))
+    return [*added, *entries.values()]
