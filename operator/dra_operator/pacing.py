@@ -2,8 +2,9 @@
 
 import asyncio
 import datetime as dt
-import time
 from collections.abc import Callable
+
+from dra_operator.host import monotonic, wall_time
 
 Clock = Callable[[], float]
 
@@ -13,12 +14,12 @@ LOOK_SECONDS = 0.002
 
 def timestamp() -> str:
     """Return the time of day as the API writes it: RFC 3339 in UTC, to the second."""
-    return dt.datetime.now(dt.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return dt.datetime.fromtimestamp(wall_time(), dt.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def micro_timestamp() -> str:
     """Return the time of day as Leases hold it: RFC 3339 in UTC, to the microsecond."""
-    return dt.datetime.now(dt.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    return dt.datetime.fromtimestamp(wall_time(), dt.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 class LevelGate:
@@ -43,8 +44,8 @@ class LevelGate:
         await asyncio.shield(self._looking)
 
     async def _look(self) -> None:
-        end = time.monotonic() + LEVEL_SECONDS
-        while not self._is_level() and time.monotonic() < end:  # noqa: ASYNC110  one for all who wait
+        end = monotonic() + LEVEL_SECONDS
+        while not self._is_level() and monotonic() < end:  # noqa: ASYNC110  one for all who wait
             await asyncio.sleep(LOOK_SECONDS)
 
 

@@ -1,9 +1,7 @@
 """One running operator: what is built at its start, runs beside Kopf, and is taken down in order."""
 
 import asyncio
-import gc
 import signal
-import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from functools import partial
 from http import HTTPStatus
@@ -13,13 +11,14 @@ from dra_access.connection import Connection
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
-from dra_operator.api.client import HttpApi
+from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Election, Leadership, has_work, provider_role
 from dra_operator.api.permissions import Permission, missing, needed, needed_by_provider, needed_in_management_cluster
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
+from dra_operator.host import HOST, Host, monotonic
 from dra_operator.logs import announce, log
 from dra_operator.metrics import DEVICES, PUBLISHED_DEVICES, WATCH_VERSION
 from dra_operator.pacing import Clock, LevelGate
@@ -81,7 +80,9 @@ class RunningRole(Protocol):
 class Runtime:
     """Everything of one process. `stop_process` is called when it cannot go on; `failure` then says why.
 
-    A process with a `provider` has no roles: it runs that provider's launcher.
+    A process with a `provider` has no roles: it runs that provider's launcher. A `host` holds for the calling task and
+    for those that it starts. With a `transport` the process opens no socket and reads no kubeconfig: every request goes
+    there, and the caller feeds `watches` and `observe` in Kopf's place.
     """
 
     def __init__(
@@ -89,9 +90,14 @@ class Runtime:
         settings: Settings,
         *,
         stop_process: Callable[[], None] | None = None,
-        clock: Clock = time.monotonic,
+        clock: Clock = monotonic,
         provider: MachineProvider | None = None,
+        host: Host | None = None,
+        transport: Transport | None = None,
     ) -> None:
+        if host is not None:
+            HOST.set(host)
+        self._transport = transport
         self._provider = provider
         self.settings = settings
         self.failure = ""
@@ -128,16 +134,15 @@ class Runtime:
 
     async def start(self) -> None:
         """Return when Kopf may begin to watch. Raises `NoAccessError` or `AddressInUseError`; nothing is left then."""
-        _collect_seldom()
-        self.access.find()
-        self._management = management_connection(self.settings)
+        HOST.get().collect_seldom()
+        if self._transport is None:
+            self.access.find()
+            self._management = management_connection(self.settings)
         announce(self.settings)
-        self._api = HttpApi(self.access)
+        self._api = HttpApi(self._transport or self.access)
         try:
-            self._unready = (f"logging in to {self.access.server}",)
-            await self.http.start()
-            await asyncio.to_thread(self.access.load)
-            self._unready = ("starting",)
+            if self._transport is None:
+                await self._log_in()
             outdated = await self._until_served(self._api)
         except BaseException:
             await self.stop()
@@ -150,6 +155,13 @@ class Runtime:
         self._spawn(self._upgrades.run())
         self.watches.begin()
         self._unready = ()
+
+    async def _log_in(self) -> None:
+        self._unready = (f"logging in to {self.access.server}",)
+        await self.http.start()
+        await asyncio.to_thread(self.access.load)
+        self._spawn(self.access.run())
+        self._unready = ("starting",)
 
     @property
     def watched(self) -> tuple[Resource, ...]:
@@ -236,7 +248,7 @@ class Runtime:
             clock=self._clock,
             quiet_seconds=self.settings.watch_silence_seconds,
         )
-        self._spawn(recorder.run(), self.access.run(), audit.run(), self._watch_the_watches(), self._go(api))
+        self._spawn(recorder.run(), audit.run(), self._watch_the_watches(), self._go(api))
 
     def _progress(self, kind: Kind) -> int:
         return self.watches[kind].progress
@@ -322,10 +334,10 @@ class Runtime:
         self._spawn(*jobs, *self._permission_checks(api))
         started = self._clock()
         await self._synced.wait()
-        _settle_memory()
+        HOST.get().settle_memory()
         _log.info("every kind is listed", seconds=round(self._clock() - started, 2))
         # Connections of their own: behind a burst of binds a renewal would come too late.
-        self._lease_api = HttpApi(self.access)
+        self._lease_api = HttpApi(self._transport or self.access)
         for leadership in self._leaderships.values():
             if not self.settings.leader_elect:
                 leadership.take()
@@ -401,17 +413,6 @@ class Runtime:
         self._tasks.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             self.fail(f"a part of the operator failed: {error!r}")
-
-
-def _collect_seldom() -> None:
-    """Let the garbage collector run less often: what is listed stays, and every look at all of it takes longer."""
-    gc.set_threshold(50_000, 20, 100)
-
-
-def _settle_memory() -> None:
-    """Take what was listed out of the garbage collector's sight: it stays, and looking at all of it takes long."""
-    gc.collect()
-    gc.freeze()
 
 
 def _terminate() -> None:

@@ -3,7 +3,6 @@
 import os
 import re
 import socket
-import uuid
 from collections.abc import Mapping
 from difflib import get_close_matches
 from enum import StrEnum
@@ -14,6 +13,7 @@ import msgspec
 from msgspec import Meta
 
 from dra_deprecated.old_members import OldAttribute
+from dra_operator.host import new_id
 from dra_operator.setting_texts import (
     CloseText,
     GpuText,
@@ -511,7 +511,7 @@ def _resolved(settings: Settings) -> Settings:
         namespace = NAMESPACE_FILE.read_text().strip() if NAMESPACE_FILE.exists() else DEFAULT_NAMESPACE
     if identity == AUTO:
         # Two processes may share a host.
-        identity = f"{socket.gethostname()}_{uuid.uuid4().hex[:8]}"
+        identity = f"{socket.gethostname()}_{new_id()[:8]}"
     return msgspec.structs.replace(settings, namespace=namespace, identity=identity)
 
 

@@ -1,8 +1,10 @@
 """Requests to the API server over one session, with every other end than success as a `dra_kube.errors.ApiError`."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping
+from contextlib import aclosing
 from http import HTTPStatus
+from typing import NamedTuple, Protocol, runtime_checkable
 
 import aiohttp
 import orjson
@@ -31,19 +33,72 @@ READS = RetryPolicy(attempts=2, backoff=Backoff(0.0, 0.0), repeated=(UnclearErro
 VERBS = {"GET": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}
 
 
-class HttpApi:
-    """`dra_kube.api.Api` over HTTP, with connections of its own."""
+class HttpAnswer(NamedTuple):
+    """What a server has answered."""
 
-    def __init__(self, access: Access | Connection) -> None:
-        connection = access if isinstance(access, Connection) else access.connection
+    status: int
+    content: bytes
+    headers: Mapping[str, str]
+
+
+@runtime_checkable
+class Transport(Protocol):
+    """Carries requests. Both calls give up after `seconds`, and raise `OSError` where no answer comes."""
+
+    async def exchange(
+        self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
+    ) -> HttpAnswer:
+        """Return the whole answer."""
+        ...
+
+    def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
+        """Yield the answer to a GET piece by piece; a refusal is one piece."""
+        ...
+
+    async def close(self) -> None:
+        """Close every connection."""
+        ...
+
+
+class _Sockets:
+    """The `Transport` to a real server."""
+
+    def __init__(self, connection: Connection) -> None:
         self._origin = connection.origin
         self._session = new_session(connection, limit=CONNECTIONS, headers={"User-Agent": "dra-operator"})
+
+    async def exchange(
+        self, method: str, path: str, payload: bytes | None, headers: Mapping[str, str], seconds: float
+    ) -> HttpAnswer:
+        url, timeout = self._origin + path, aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
+        async with self._session.request(method, url, data=payload, headers=headers, timeout=timeout) as response:
+            return HttpAnswer(response.status, await response.read(), response.headers)
+
+    async def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
+        timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS)
+        async with self._session.get(self._origin + path, headers=headers, timeout=timeout) as response:
+            if response.status >= HTTPStatus.BAD_REQUEST:
+                yield HttpAnswer(response.status, await response.read(), response.headers)
+                return
+            async for chunk in response.content.iter_any():
+                yield HttpAnswer(response.status, chunk, response.headers)
+
+    async def close(self) -> None:
+        await self._session.close()
+
+
+class HttpApi:
+    """`dra_kube.api.Api` over HTTP, with connections of its own unless it is given a transport."""
+
+    def __init__(self, access: Access | Connection | Transport) -> None:
+        way = access.connection if isinstance(access, Access) else access
+        self._transport = way if isinstance(way, Transport) else _Sockets(way)
         self.learn: Callable[[Json], None] = _ignore
         """Called with the answer to every write that was no dry run."""
 
     async def close(self) -> None:
         """Close every connection."""
-        await self._session.close()
+        await self._transport.close()
 
     async def request(
         self, method: str, path: str, body: Json | None = None, *, content_type: str = JSON, accept: str = JSON
@@ -59,15 +114,14 @@ class HttpApi:
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
         action = f"watch {Target.of(path).resource}"
         query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={WATCH_SECONDS}&resourceVersion={version}"
-        timeout = aiohttp.ClientTimeout(total=WATCH_SECONDS + REQUEST_SECONDS, sock_connect=CONNECT_SECONDS)
-        url, rest = self._origin + path + query, b""
+        pieces, rest = self._transport.stream(path + query, {"Accept": accept}, WATCH_SECONDS + REQUEST_SECONDS), b""
         try:
-            async with self._session.get(url, headers={"Accept": accept}, timeout=timeout) as response:
-                if response.status >= HTTPStatus.BAD_REQUEST:
-                    raise error_of(action, response.status, _decoded(await response.read()), response.headers)
-                # An object can be longer than the lines that aiohttp reads.
-                async for chunk in response.content.iter_any():
-                    *lines, rest = (rest + chunk).split(b"\n")
+            async with aclosing(pieces):
+                async for piece in pieces:
+                    if piece.status >= HTTPStatus.BAD_REQUEST:
+                        raise error_of(action, piece.status, _decoded(piece.content), piece.headers)
+                    # An object can be longer than the lines that aiohttp reads.
+                    *lines, rest = (rest + piece.content).split(b"\n")
                     for line in lines:
                         yield orjson.loads(line)
         except (aiohttp.ClientError, TimeoutError, OSError, orjson.JSONDecodeError) as error:
@@ -79,19 +133,13 @@ class HttpApi:
         payload = None if body is None else orjson.dumps(body)
         seconds = min(REQUEST_SECONDS + len(payload or b"") // BYTES_PER_SECOND, LONGEST_SECONDS)
         try:
-            async with self._session.request(
-                method,
-                self._origin + path,
-                data=payload,
-                headers={"Content-Type": content_type, "Accept": accept},
-                timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=CONNECT_SECONDS),
-            ) as response:
-                content = await response.read()
+            headers = {"Content-Type": content_type, "Accept": accept}
+            response = await self._transport.exchange(method, path, payload, headers, seconds)
         except (aiohttp.ClientError, TimeoutError, OSError) as error:
             API_REQUESTS.labels(VERBS[method], target.resource, "none").inc()
             raise UnclearError(action, 0, reason=type(error).__name__, message=str(error)) from error
         API_REQUESTS.labels(VERBS[method], target.resource, response.status).inc()
-        answer = _decoded(content)
+        answer = _decoded(response.content)
         if response.status >= HTTPStatus.BAD_REQUEST:
             raise error_of(action, response.status, answer, response.headers)
         if method not in {"GET", "DELETE"} and "dryRun=" not in path:

@@ -3,7 +3,6 @@
 import asyncio
 import itertools
 import math
-import time
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 
@@ -11,6 +10,7 @@ from dra_kube.api import Api
 from dra_kube.retry import Backoff
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
 from dra_operator.providers.known_machines import KnownMachines
@@ -152,7 +152,7 @@ class Launcher:
             return
         failures, due = self._failures.get(name, (0, 0.0))
         # Writing down a failure changes the NodeClaim, which must not shorten the pause.
-        pause = max(0.0, due - time.monotonic())
+        pause = max(0.0, due - monotonic())
         if not pause:
             try:
                 pause = await self._step(name)
@@ -188,7 +188,7 @@ class Launcher:
 
     def _failed(self, name: str, error: ProviderError, failures: int) -> float:
         pause = PROVIDER_PAUSES.pause(failures)
-        self._failures[name] = (failures, time.monotonic() + pause)
+        self._failures[name] = (failures, monotonic() + pause)
         _log.warning("the provider failed", machine=name, reason=error.reason, error=error.message, seconds=pause)
         claim = self._cache.get(NodeClaim, ObjectKey("", name))
         if claim is not None:

@@ -1,10 +1,10 @@
 """The life of the machine of a NodeClaim that a provider has taken, and the end of a machine without one."""
 
 import re
-import time
 from collections.abc import Collection
 
 from dra_operator.api_resources import INSTANCE_TYPES
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import FINALIZER, NODE_UIDS_KEY, LaunchableTypes, is_decided
 from dra_operator.providers.known_machines import KnownMachines
@@ -145,7 +145,7 @@ class MachineSteps:
         return 0.0
 
     async def _show_pending(self, claim: NodeClaim, machine: ProviderMachine) -> float:
-        uid, now = claim.metadata.uid, time.monotonic()
+        uid, now = claim.metadata.uid, monotonic()
         if self._pending.get(uid, ("",))[0] != machine.reason:
             self._pending[uid] = (machine.reason, now)
         shown = claim.condition(LAUNCHED)

@@ -2,9 +2,9 @@
 
 import asyncio
 import contextlib
-import time
 
 from dra_operator.api_resources import INSTANCE_TYPES
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
 from dra_operator.providers.writer import LaunchWriter
@@ -89,5 +89,5 @@ class OfferingChoice:
         return 0.0
 
     def _left_to_others(self, claim: NodeClaim) -> float:
-        now = time.monotonic()
+        now = monotonic()
         return max(0.0, self._yielded.setdefault(claim.metadata.uid, now) + YIELD_SECONDS - now)

@@ -7,7 +7,6 @@ In between, a list of one object shows that it could be looked at. While lists f
 """
 
 import asyncio
-import time
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable
 from typing import NamedTuple
@@ -15,6 +14,7 @@ from typing import NamedTuple
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, MissingError
 from dra_kube.resources import Kind, Resource
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
 from dra_operator.watch.cache import Cache, version
@@ -53,7 +53,7 @@ class Audit:
         watches: Watches,
         intake: Intake,
         *,
-        clock: Clock = time.monotonic,
+        clock: Clock = monotonic,
         quiet_seconds: float = QUIET_SECONDS,
     ) -> None:
         self._api = api

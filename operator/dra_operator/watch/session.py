@@ -104,7 +104,7 @@ class _Response(aiohttp.ClientResponse):
         if watch is not None and "watch" in self.url.query:
             # The server sends no bookmark while nothing changes: that it accepts a watch is then all it ever says.
             watch.opened(self.close)
-            self.content = _Stream(self.content, watch)  # type: ignore[assignment]
+            self.content = WatchStream(self.content, watch)  # type: ignore[assignment]
         return self
 
     async def _expired(self) -> aiohttp.ClientResponse:
@@ -123,28 +123,33 @@ class _Response(aiohttp.ClientResponse):
         watch = self._watch()
         if watch is None:
             return await super().json(**options)
-        page = orjson.loads(await self.read())
-        # Kopf does not expect null.
-        items = page["items"] = page.get("items") or []
-        metadata = page.get("metadata") or {}
-        for item in items:
-            item["metadata"].pop("managedFields", None)
-        watch.page(
-            ((item["metadata"]["uid"], version_of(item)) for item in items),
-            version_of(page),
-            first="continue" not in self.url.query,
-            last=not metadata.get("continue"),
-        )
-        if watch.take_entries is not None:
-            watch.take_entries(items)
-            page["items"] = []
-        return page
+        return take_page(watch, await self.read(), first="continue" not in self.url.query)
 
     def _watch(self) -> Watch | None:
         resource: Resource | None = BY_PATH.get(self.url.path)
         if resource is None or self.status != HTTPStatus.OK or self.method != "GET":
             return None
         return self.book[resource.kind]
+
+
+def take_page(watch: Watch, content: bytes, *, first: bool) -> Any:  # noqa: ANN401  JSON
+    """Return what is left for Kopf of a page of a list, once that is noted and taken in."""
+    page = orjson.loads(content)
+    # Kopf does not expect null.
+    items = page["items"] = page.get("items") or []
+    metadata = page.get("metadata") or {}
+    for item in items:
+        item["metadata"].pop("managedFields", None)
+    watch.page(
+        ((item["metadata"]["uid"], version_of(item)) for item in items),
+        version_of(page),
+        first=first,
+        last=not metadata.get("continue"),
+    )
+    if watch.take_entries is not None:
+        watch.take_entries(items)
+        page["items"] = []
+    return page
 
 
 class _Expired:
@@ -161,7 +166,7 @@ class _Expired:
         yield GONE_LINE
 
 
-class _Stream:
+class WatchStream:
     """The body of a watch, line by line; everything else is the real stream's business."""
 
     def __init__(self, stream: aiohttp.StreamReader, watch: Watch) -> None:
@@ -172,6 +177,7 @@ class _Stream:
         return getattr(self._stream, name)
 
     async def iter_chunked(self, size: int) -> AsyncIterator[bytes]:
+        """Yield the lines that Kopf has to read."""
         try:
             async for lines in self._lines(size):
                 yield lines

@@ -1,7 +1,6 @@
 """The binder's role: `dra_binder` over the API server, with the cache as its view."""
 
 import asyncio
-import time
 from collections.abc import Callable, Coroutine
 
 from structlog.typing import FilteringBoundLogger
@@ -21,6 +20,7 @@ from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api.leases import Leadership
 from dra_operator.concurrency import Slot
+from dra_operator.host import monotonic
 from dra_operator.metrics import EVICTIONS
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
@@ -55,7 +55,7 @@ class SlotClock:
 
     def elapsed(self) -> float:
         """Return seconds that never go back."""
-        return time.monotonic()
+        return monotonic()
 
     async def sleep(self, seconds: float) -> None:
         """Let time pass; during a long pause another bind has the slot."""
@@ -171,7 +171,7 @@ class BinderRole:
             changes,
             concurrency=settings.bind_concurrency,
             may_write=lambda: leadership.is_leading,
-            clock=time.monotonic,
+            clock=monotonic,
         )
 
     def changed(self, value: KubernetesObject) -> None:

@@ -1,7 +1,6 @@
 """Cluster API behind the provider port. It reads from watches, so a machine costs five requests in its whole life."""
 
 import asyncio
-import time
 from collections.abc import Callable, Container, Sequence
 from functools import partial
 from http import HTTPStatus
@@ -9,6 +8,7 @@ from http import HTTPStatus
 from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api.cluster_api_kinds import ClonedKind, cloned_version, collection_in
+from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.providers import (
     LaunchFailedError,
@@ -146,7 +146,7 @@ class ClusterApiProvider(MachineProvider):
             return None
         if changes := changed_traits(objects.traits_of(raw), objects.traits_for(pattern, order)):
             return MachineDrift("TemplateChanged", f"MachineDeployment {pattern.name}: {'; '.join(changes)}")
-        if seconds_of(raw["metadata"].get("creationTimestamp", "")) < rollout_time(pattern.deployment) <= time.time():
+        if seconds_of(raw["metadata"].get("creationTimestamp", "")) < rollout_time(pattern.deployment) <= wall_time():
             return MachineDrift("RolloutRequested", f"spec.rollout.after of MachineDeployment {pattern.name} has come")
         return None
 
@@ -243,10 +243,10 @@ class ClusterApiProvider(MachineProvider):
         ]
 
     async def _await_rollouts(self, come: Callable[[], None]) -> None:
-        now = time.time()
+        now = wall_time()
         while True:
             await asyncio.sleep(ROLLOUT_LOOK_SECONDS)
-            before, now = now, time.time()
+            before, now = now, wall_time()
             if any(before < rollout_time(one) <= now for one in self._deployments.objects.values()):
                 come()
 

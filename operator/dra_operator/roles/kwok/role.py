@@ -2,7 +2,6 @@
 
 import asyncio
 import math
-import time
 from collections.abc import Coroutine
 from enum import Enum, auto
 from typing import NamedTuple
@@ -10,6 +9,7 @@ from typing import NamedTuple
 from dra_kube.api import Api
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api.leases import Leadership
+from dra_operator.host import monotonic
 from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.providers.launcher import Launcher
 from dra_operator.providers.machine_steps import may_be_removed
@@ -66,7 +66,7 @@ class KwokRole:
         self._behaviours: dict[str, Behaviour] = {}
         self._index = index = NodeIndex(cache)
         self._catalogue = catalogue = LaunchableTypes(settings.feature_gates)
-        self._pauses = pauses = Pauses(time.monotonic)
+        self._pauses = pauses = Pauses(monotonic)
         writer = KwokWriter(api, settings.feature_gates)
         freshness = Freshness(api, cache)
         self.provider = FakeProvider(writer, index=index, cache=cache, freshness=freshness)

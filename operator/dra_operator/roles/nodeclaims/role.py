@@ -1,6 +1,5 @@
 """The role `nodeclaims`: events enqueue objects, and workers reconcile them one step at a time."""
 
-import time
 from collections.abc import Coroutine, Iterable, Mapping
 from enum import Enum, auto
 from typing import Any, NamedTuple
@@ -11,6 +10,7 @@ from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
+from dra_operator.host import monotonic, wall_time
 from dra_operator.pacing import timestamp
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.roles.nodeclaims.foreign_claims import ForeignClaims
@@ -89,15 +89,15 @@ class NodeClaimsRole:
         )
         self._cache = cache
         self._leadership = leadership
-        self._writer = StepWriter(api, time.monotonic)
+        self._writer = StepWriter(api, monotonic)
         self._index = ClaimIndex(cache, settings.feature_gates)
         self._foreign = ForeignClaims(cache, self._index, settings.nodeclaims)
         self._gone: dict[str, tuple[NodeClaim, set[str]]] = {}
         """By uid, each with the types on which its failure has been written."""
-        self._pod_events = PodEvents(time.time)
+        self._pod_events = PodEvents(wall_time)
         self._queue: WorkQueue[Task] = WorkQueue("nodeclaims")
         self._freshness = Freshness(api, cache)
-        self._stepper = Stepper(self._writer, recorder, time.monotonic)
+        self._stepper = Stepper(self._writer, recorder, monotonic)
         self._unusable: dict[Task, Unusable] = {}
 
     def changed(self, value: KubernetesObject) -> None:

@@ -3,13 +3,13 @@
 Steps that cannot be taken back are taken only when everything has been seen that may speak against them.
 """
 
-import time
 from collections.abc import Iterable
 from http import HTTPStatus
 
 from dra_kube.errors import ApiError
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
+from dra_operator.host import wall_time
 from dra_operator.logs import log
 from dra_operator.metrics import NODECLAIM_STEPS
 from dra_operator.pacing import Clock
@@ -139,7 +139,7 @@ class Stepper:
 
 
 def _pause_until(until: str) -> float | None:
-    return max(0.0, seconds_of(until) - time.time()) if until else None
+    return max(0.0, seconds_of(until) - wall_time()) if until else None
 
 
 def is_irreversible(claim: NodeClaim, step: Step) -> bool:

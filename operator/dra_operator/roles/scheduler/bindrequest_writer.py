@@ -1,7 +1,6 @@
 """Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
 
 import asyncio
-import uuid
 from collections.abc import Awaitable, Callable
 from functools import partial
 
@@ -10,6 +9,7 @@ import msgspec
 from dra_binder.turns import Turns
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
+from dra_operator.host import new_id
 from dra_operator.logs import log
 from dra_operator.roles.scheduler.stored_request import InstalledCrd, StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
@@ -43,7 +43,7 @@ class _GroupWrites:
 
     def __init__(self, size: int) -> None:
         self.size = size
-        self.gang_id = uuid.uuid4().hex
+        self.gang_id = new_id()
         self.results: list[tuple[Assignment, WriteResult]] = []
         self.is_incomplete = False
 

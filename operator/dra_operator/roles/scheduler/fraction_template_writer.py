@@ -2,7 +2,6 @@
 
 import asyncio
 import hashlib
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from typing import cast
@@ -14,6 +13,7 @@ from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.events import EventMessage, EventType, Regarding
 from dra_operator.api_resources import CLAIM_TEMPLATES
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
@@ -134,12 +134,12 @@ class FractionTemplateWriter:
 
     async def _survey(self) -> SharedGpus | str:
         if self._gpus is None or self._is_outdated:
-            self._is_outdated, start = False, time.monotonic()
+            self._is_outdated, start = False, monotonic()
             cache = self._cache
             classes, slices = tuple(cache.of_kind(DeviceClass)), tuple(cache.of_kind(ResourceSlice))
             types = tuple(cache.of_kind(InstanceType))
             gpus = self._gpus = await asyncio.to_thread(SharedGpus.of, classes, slices, types, self._gpu)
-            self._pause = max(SURVEY_SECONDS, SURVEY_COST_FACTOR * (time.monotonic() - start))
+            self._pause = max(SURVEY_SECONDS, SURVEY_COST_FACTOR * (monotonic() - start))
             return gpus
         return self._gpus
 

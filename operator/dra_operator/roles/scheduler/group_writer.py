@@ -1,7 +1,6 @@
 """Writes status and Events of PodGroups, ours and Kubernetes' own, evicts stale gangs and has claims released."""
 
 import asyncio
-import time
 from collections.abc import Callable, Coroutine, Iterable, Sequence
 
 from msgspec.structs import replace
@@ -12,6 +11,7 @@ from dra_kube.resources import Resource
 from dra_operator.api.events import EventMessage, EventType, Regarding, evicted
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api_resources import PODS
+from dra_operator.host import wall_time
 from dra_operator.metrics import EVICTIONS
 from dra_operator.roles.scheduler.queue_writer import WRITE_PAUSE
 from dra_operator.roles.scheduler.unread_groups import UnreadGroups
@@ -147,7 +147,7 @@ class GroupWriter:
         return self._outdated_children if is_child else self._outdated
 
     async def _write(self, key: JobKey) -> None:
-        report, group, now = self._reports.get(key), self._group(key), time_of(time.time())
+        report, group, now = self._reports.get(key), self._group(key), time_of(wall_time())
         if report is None or group is None or group.metadata.uid != report.uid or not self._may_write():
             return
         resource = self._served[type(group)]

@@ -1,9 +1,9 @@
 """Works out the places of the waiting groups on the scheduling thread, and passes on those that are worth a write."""
 
 import math
-import time
 from collections.abc import Callable
 
+from dra_operator.host import cpu_seconds
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.line_places import is_outdated, line_places, stored_place
 from dra_scheduling.jobs.job import JobKey
@@ -21,9 +21,7 @@ MOST_TOLD = 100
 class LineSampler:
     """Has rounds only while a group waits. `reserve_after` is the setting of the loop."""
 
-    def __init__(
-        self, cluster: Cluster, reserve_after: float, cpu_seconds: Callable[[], float] = time.thread_time
-    ) -> None:
+    def __init__(self, cluster: Cluster, reserve_after: float, cpu_seconds: Callable[[], float] = cpu_seconds) -> None:
         self._cluster, self._reserve_after, self._cpu_seconds = cluster, reserve_after, cpu_seconds
         self.told: dict[JobKey, LinePlace | None] = {}
         """For each waiting group, the place that its status is to show; None until the first round."""

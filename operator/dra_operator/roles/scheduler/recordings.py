@@ -1,12 +1,12 @@
 """Recordings as files in a folder: each begins with a snapshot, and the oldest ones make room for the next."""
 
 import os
-import time
 from collections.abc import Iterable
 from pathlib import Path
 from typing import BinaryIO
 
 from dra_operator.logs import log
+from dra_operator.pacing import timestamp
 
 MOST_BYTES = 64 * 1024 * 1024
 MOST_FILES = 8
@@ -23,7 +23,7 @@ class RecordingFiles:
         self._folder = folder
         self._most_bytes = most_bytes
         self._most_files = most_files
-        self._start = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        self._start = timestamp().replace("-", "").replace(":", "")
         self._number = 0
         self._bytes = 0
         self._stream: BinaryIO | None = None

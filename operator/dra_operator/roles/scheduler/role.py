@@ -1,7 +1,6 @@
 """The role `scheduler`: the scheduling thread, and the writers of BindRequests, Bindings and pod conditions."""
 
 import asyncio
-import time
 from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
 
@@ -11,6 +10,7 @@ from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import DEVICE_USAGES, HOLD_SETS, POD_GROUPS
+from dra_operator.host import HOST, monotonic, wall_time
 from dra_operator.logs import log
 from dra_operator.pacing import Clock, LevelGate
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
@@ -72,8 +72,8 @@ NODE_CLAIM_UNWRITTEN = "NodeClaimNotWritten"
 
 def steady_wall_clock() -> Clock:
     """Return a clock that shows the time of day, and that nobody can set while it runs."""
-    offset = time.time() - time.monotonic()
-    return lambda: offset + time.monotonic()
+    offset = wall_time() - monotonic()
+    return lambda: offset + monotonic()
 
 
 class SchedulerRole:
@@ -195,7 +195,7 @@ class SchedulerRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start the thread, and return what is to run on the event loop."""
-        self._thread.start()
+        HOST.get().start_thread(self._thread)
         writers = [self._writer.run() for _ in range(WRITERS)]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
         writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
@@ -213,9 +213,8 @@ class SchedulerRole:
     async def stop(self, seconds: float) -> None:
         """End the thread; what it decided last and nobody has written holds no longer."""
         binds = asyncio.create_task(self._plain.finish(seconds))
-        if self._thread.is_alive():
-            self._thread.inbox.put(Stop())
-            await asyncio.to_thread(self._thread.join, seconds)
+        self._thread.inbox.put(Stop())
+        await HOST.get().join_thread(self._thread, seconds)
         has_ended, _, _ = await asyncio.gather(binds, self._holds.finish(seconds), self._usage.finish(seconds))
         is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
         self._leadership.may_hand_over = has_ended and is_revoked
@@ -270,7 +269,7 @@ class SchedulerRole:
 
     def _deliver(self, decisions: Decisions) -> None:
         """Hand decisions from the scheduling thread to the event loop."""
-        beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, time.monotonic())
+        beyond_limits = self._autoscalers.beyond_limits(decisions.conditions, monotonic())
         unmarked = self._group_sampler.unmarked(decisions) | beyond_limits
         self._call(self._decided, decisions, unmarked, self._reasons(decisions))
         self._group_sampler.decided(decisions)
@@ -285,7 +284,7 @@ class SchedulerRole:
         }
 
     def _decided(self, decisions: Decisions, unmarked: frozenset[str], reasons: Mapping[str, str]) -> None:
-        measure_waits(decisions.bind_groups, time.time())
+        measure_waits(decisions.bind_groups, wall_time())
         self._evictions.submit(decisions)
         self._groups.evict(decisions.stale)
         self._groups.request_releases(decisions.releases)

@@ -4,11 +4,11 @@ import math
 import queue
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 
 import msgspec
 
+from dra_operator.host import HOST, monotonic
 from dra_operator.roles.scheduler.cycle_reporter import measure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DecideDuration, Event, ObjectChanged, ObjectRemoved
@@ -51,10 +51,11 @@ class SchedulingThread(threading.Thread):
 
     def __init__(self, scheduler: SchedulingLoop, *, clock: Callable[[], float], calls: Calls) -> None:
         super().__init__(name="scheduling cycle", daemon=True)
-        self.inbox: Inbox = queue.SimpleQueue()
+        self.inbox: Inbox = HOST.get().new_inbox()
         self._scheduler = scheduler
         self._clock = clock
         self._calls = calls
+        self._host = HOST.get()
         self._has_asked = False
         self._next_sample = math.inf
 
@@ -69,16 +70,22 @@ class SchedulingThread(threading.Thread):
     def run(self) -> None:
         """Observe and decide in turn, so that no decision is made on old events."""
         sys.setswitchinterval(SWITCH_INTERVAL)
+        HOST.set(self._host)
         try:
-            while self._turn():
+            while self.turn(self.patience()):
                 pass
         except BaseException as error:
             self._calls.failed(error)
             raise
 
-    def _turn(self) -> bool:
+    def patience(self) -> float:
+        """Return how many seconds the next turn may wait for its first message."""
+        return IDLE_SECONDS if self._has_asked else min(self._pause(), self._next_sample - self._clock())
+
+    def turn(self, seconds: float = 0.0) -> bool:
+        """Wait so long at most for messages, take them in and decide; return False once told to stop."""
         is_level = False
-        for message in self._messages():
+        for message in self._messages(seconds):
             if isinstance(message, Stop):
                 return False
             if isinstance(message, Level):
@@ -98,11 +105,11 @@ class SchedulingThread(threading.Thread):
         return True
 
     def _decide(self) -> None:
-        started = time.monotonic()
+        started = monotonic()
         decisions = self._scheduler.decide(self._clock(), STEPS)
         if not decisions.is_empty:
             self._calls.deliver(decisions)
-        seconds = time.monotonic() - started
+        seconds = monotonic() - started
         if seconds > LONG_SECONDS:
             self._scheduler.observe(DecideDuration(seconds), self._clock())
 
@@ -111,8 +118,7 @@ class SchedulingThread(threading.Thread):
         when = self._scheduler.next_time()
         return IDLE_SECONDS if when is None else min(max(when - self._clock(), 0.0), IDLE_SECONDS)
 
-    def _messages(self) -> Iterator[Event | Level | Stop]:
-        seconds = IDLE_SECONDS if self._has_asked else min(self._pause(), self._next_sample - self._clock())
+    def _messages(self, seconds: float) -> Iterator[Event | Level | Stop]:
         try:
             yield self.inbox.get(timeout=seconds) if seconds > 0 else self.inbox.get_nowait()
             for _ in range(BATCH):

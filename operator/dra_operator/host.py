@@ -1,0 +1,79 @@
+"""What the operator takes from its machine: clocks, ids and a thread. No other module reads them.
+
+`Runtime` is given a `Host`, and every task that it starts inherits it. So several operators can run in one process,
+each with clocks of its own, which is how they are tested on a virtual clock.
+"""
+
+import asyncio
+import gc
+import queue
+import threading
+import time
+import uuid
+from contextvars import ContextVar
+from typing import Any
+
+
+class Host:
+    """The real machine."""
+
+    def monotonic(self) -> float:
+        """Return seconds that never go back."""
+        return time.monotonic()
+
+    def wall_time(self) -> float:
+        """Return the time of day in seconds since 1970."""
+        return time.time()
+
+    def cpu_seconds(self) -> float:
+        """Return the CPU time of the calling thread."""
+        return time.thread_time()
+
+    def new_id(self) -> str:
+        """Return 32 hexadecimal digits that nobody else has."""
+        return uuid.uuid4().hex
+
+    def new_inbox(self) -> queue.SimpleQueue[Any]:
+        """Return the queue on which a thread waits."""
+        return queue.SimpleQueue()
+
+    def start_thread(self, thread: threading.Thread) -> None:
+        """Run a thread beside the event loop."""
+        thread.start()
+
+    async def join_thread(self, thread: threading.Thread, seconds: float) -> None:
+        """Wait for the end of a thread, so long at most."""
+        if thread.is_alive():
+            await asyncio.to_thread(thread.join, seconds)
+
+    def collect_seldom(self) -> None:
+        """Let the garbage collector run less often: what is listed stays, and every look at all of it takes longer."""
+        gc.set_threshold(50_000, 20, 100)
+
+    def settle_memory(self) -> None:
+        """Take what was listed out of the garbage collector's sight: it stays, and looking at all of it takes long."""
+        gc.collect()
+        gc.freeze()
+
+
+HOST: ContextVar[Host] = ContextVar("host", default=Host())  # noqa: B039  it has no state
+
+
+def monotonic() -> float:
+    """Return seconds that never go back."""
+    return HOST.get().monotonic()
+
+
+def wall_time() -> float:
+    """Return the time of day in seconds since 1970."""
+    return HOST.get().wall_time()
+
+
+def cpu_seconds() -> float:
+    """Return the CPU time of the calling thread."""
+    return HOST.get().cpu_seconds()
+
+
+def new_id() -> str:
+    """Return 32 hexadecimal digits that nobody else has."""
+    return HOST.get().new_id()
