@@ -168,6 +168,10 @@ class Runtime:
         """What Kopf has to watch: what the roles need, as far as this cluster serves it; known after `start`."""
         return self.watches.resources
 
+    def leading(self) -> tuple[str, ...]:
+        """Return the roles in which this process may write at this moment."""
+        return tuple(str(role) for role, leadership in self._leaderships.items() if leadership.is_leading)
+
     def observe(self, kind: Kind, event: Mapping[str, Any]) -> None:
         """Take in a watch event of Kopf's."""
         if self._intake is not None:
