@@ -12,12 +12,15 @@ GRACE_SECONDS = 30
 MOST_CONSUMERS = 256
 LONGEST_NAME = 253
 MOST_ANNOTATION_BYTES = 256 * 1024
-FIRST_STATUS: dict[str, Json] = {
+_FIRST_STATUS: dict[str, Json] = {
     "pods": {"phase": "Pending"},
     "namespaces": {"phase": "Active"},
     "persistentvolumes": {"phase": "Pending"},
     "persistentvolumeclaims": {"phase": "Pending"},
     "resourceclaims": {},
+    "poddisruptionbudgets": dict.fromkeys(
+        ("currentHealthy", "desiredHealthy", "disruptionsAllowed", "expectedPods"), 0
+    ),
 }
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*")
 _LABEL_VALUE = re.compile(r"([A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?)?", re.ASCII)
@@ -25,6 +28,18 @@ _MUTABLE_IN_PODS = frozenset(
     {"containers", "initContainers", "activeDeadlineSeconds", "tolerations", "schedulingGates"}
 )
 _MUTABLE_WHILE_GATED = _MUTABLE_IN_PODS | {"nodeSelector", "affinity"}
+
+
+def first_status(kind: ServedKind, value: Json) -> Json | None:
+    """Return the status of a new object, of a kind whose status is a subresource."""
+    if kind.name == "pods" and value.get("spec", {}).get("schedulingGates"):
+        message = "Scheduling is blocked due to non-empty scheduling gates"
+        gated = {"type": "PodScheduled", "status": "False", "reason": "SchedulingGated", "message": message}
+        return {
+            "phase": "Pending",
+            "conditions": [{**gated, "lastTransitionTime": value["metadata"]["creationTimestamp"]}],
+        }
+    return value.get("status") if kind.name == "nodes" else _FIRST_STATUS.get(kind.name)
 
 
 def with_defaults(kind: ServedKind, value: Json) -> Json:

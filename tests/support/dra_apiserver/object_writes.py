@@ -7,7 +7,7 @@ from functools import lru_cache
 
 from dra_apiserver.crd_schemas import conformed
 from dra_apiserver.garbage import FOREGROUND, ORPHAN, Owners
-from dra_apiserver.kind_rules import FIRST_STATUS, GRACE_SECONDS, check, with_defaults
+from dra_apiserver.kind_rules import GRACE_SECONDS, check, first_status, with_defaults
 from dra_apiserver.object_store import Key, ObjectStore, key_of, with_metadata
 from dra_apiserver.served_kinds import ServedKind
 from dra_apiserver.statuses import StatusError, conflict, invalid, not_found
@@ -52,7 +52,7 @@ class ObjectWrites:
         before = self.store.objects[kind].get(key_of(value))
         if before is None or value["metadata"].get("uid") not in {None, "", before["metadata"]["uid"]}:
             if before is not None:
-                self._remove(kind, before)
+                self.remove(kind, before)
             before, own = None, self._first_metadata(kind)
         else:
             own = {name: one for name, one in before["metadata"].items() if name in {"uid", *_SERVERS_OWN[:3]}}
@@ -67,8 +67,8 @@ class ObjectWrites:
                 raise invalid("metadata.name", "name or generateName is required")
             metadata["name"] = self._generated_name(kind, metadata)
         value = {**value, "metadata": metadata}
-        if kind.has_status and kind.name != "nodes":
-            value = _with_status(value, FIRST_STATUS.get(kind.name))
+        if kind.has_status:
+            value = _with_status(value, first_status(kind, value))
         value = _checked(kind, None, value)
         if key_of(value) in self.store.objects[kind]:
             raise StatusError(409, "AlreadyExists", f'{kind.plural} "{metadata["name"]}" already exists')
@@ -98,7 +98,7 @@ class ObjectWrites:
         if is_dry:
             return after
         if "deletionTimestamp" in old and not _is_kept(after):
-            self._remove(kind, before)
+            self.remove(kind, before)
             return after
         return self._write(kind, before, after)
 
@@ -119,16 +119,19 @@ class ObjectWrites:
         if finalizer and finalizer not in old.get("finalizers", ()):
             marks["finalizers"] = [*old.get("finalizers", ()), finalizer]
         after = with_metadata(before, **marks)
-        if not _is_kept(after):
-            return (before if is_dry else self._remove(kind, before)), True
-        return (self._write(kind, before, after) if marks and not is_dry else after), False
+        is_kept = _is_kept(after)
+        # A pod is marked even if it goes at once.
+        if marks and not is_dry and (is_kept or kind.name == "pods"):
+            before = after = self._write(kind, before, after)
+        return (after if is_kept or is_dry else self.remove(kind, before)), not is_kept
 
     def _write(self, kind: ServedKind, before: Json | None, value: Json) -> Json:
         after = self.store.write(kind, value)
         self.owners.note(kind, before, after)
         return after
 
-    def _remove(self, kind: ServedKind, before: Json) -> Json:
+    def remove(self, kind: ServedKind, before: Json) -> Json:
+        """Let the object vanish."""
         self.owners.note(kind, before, None)
         return self.store.remove(kind, key_of(before))
 

@@ -1,8 +1,8 @@
-"""Merge patches and strategic ones. The result shares what the patch leaves alone."""
+"""Merge patches, strategic ones, and apply. The result shares what the patch leaves alone."""
 
 from typing import Any
 
-from dra_apiserver.statuses import bad_request
+from dra_apiserver.statuses import bad_request, conflict
 from dra_kube.api import Json
 
 _MERGE_KEYS = {
@@ -55,6 +55,27 @@ def strategically_merged(before: Any, patch: Json) -> Json:
             after[key] = _merged_list(after.get(key) or [], value, _MERGE_KEYS[key])
         else:
             after[key] = value
+    return after
+
+
+def applied(before: Json, wanted: Json, last: Json, *, is_forced: bool) -> Json:
+    """Return the result of a server-side apply. Raises a 409 if it would change a field of somebody else.
+
+    A field is the manager's own while it has the value that the manager applied last. A list is one field.
+    """
+    after = dict(before)
+    for key in (*wanted, *(one for one in last if one not in wanted)):
+        old, new = before.get(key), wanted.get(key)
+        if isinstance(old, dict) and isinstance(new, dict | None):
+            after[key] = applied(old, new or {}, last.get(key) or {}, is_forced=is_forced)
+            if new is None and not after[key]:
+                del after[key]
+        elif new is not None:
+            if old not in (None, new, last.get(key)) and not is_forced:
+                raise conflict(f"the field {key} has another manager")
+            after[key] = new
+        elif old == last.get(key):
+            after.pop(key, None)
     return after
 
 

@@ -1,4 +1,4 @@
-"""What only pods have: a priority on admission, a Binding and an Eviction."""
+"""What only pods have: admission, a Binding and an Eviction."""
 
 from collections.abc import Mapping
 
@@ -13,6 +13,10 @@ _SYSTEM_CLASSES = {
     "system-cluster-critical": {"value": 2_000_000_000},
     "system-node-critical": {"value": 2_000_001_000},
 }
+_TOLERATIONS = tuple(
+    {"key": f"node.kubernetes.io/{name}", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
+    for name in ("not-ready", "unreachable")
+)
 
 
 class PodWrites:
@@ -24,7 +28,7 @@ class PodWrites:
         self._classes = writes.store.objects[kinds["priorityclasses"]]
 
     def admitted(self, pod: Json) -> Json:
-        """Return a new pod with the priority of its class."""
+        """Return a new pod with the priority of its class, and five minutes of patience with a node that fails."""
         spec = pod.get("spec") or {}
         if name := spec.get("priorityClassName"):
             found = self._classes.get(("", name)) or _SYSTEM_CLASSES.get(name)
@@ -37,7 +41,10 @@ class PodWrites:
         if spec.get("priority", found["value"]) != found["value"]:
             raise StatusError(403, "Forbidden", "the priority must not be provided in the pod's spec")
         policy = found.get("preemptionPolicy", "PreemptLowerPriority")
-        return {**pod, "spec": {**spec, "priority": found["value"], "preemptionPolicy": policy}}
+        own = spec.get("tolerations") or []
+        tolerations = [*own, *(one for one in _TOLERATIONS if not any(_covers(other, one) for other in own))]
+        added = {"priority": found["value"], "preemptionPolicy": policy, "tolerations": tolerations}
+        return {**pod, "spec": spec | added}
 
     def bind(self, key: Key, binding: Json, *, is_dry: bool) -> None:
         """Give the pod its node."""
@@ -101,6 +108,10 @@ class PodWrites:
         since = old.get("lastTransitionTime") if old.get("status") == condition["status"] else self._writes.timestamp()
         conditions[condition["type"]] = {**condition, "lastTransitionTime": since}
         return {**status, "conditions": list(conditions.values())}
+
+
+def _covers(toleration: Json, default: Json) -> bool:
+    return all(toleration.get(name) in {None, "", default[name]} for name in ("key", "effect"))
 
 
 def _may_go_unready(pod: Json, budget: Json) -> bool:

@@ -15,7 +15,7 @@ from dra_apiserver.kind_rules import with_defaults
 from dra_apiserver.object_reads import MemoryWatch, listed, shown
 from dra_apiserver.object_store import Key, ObjectStore, key_of, with_metadata
 from dra_apiserver.object_writes import ObjectWrites
-from dra_apiserver.patching import merged, strategically_merged
+from dra_apiserver.patching import applied, merged, strategically_merged
 from dra_apiserver.pod_writes import PodWrites
 from dra_apiserver.selections import selection
 from dra_apiserver.served_kinds import ServedKind, defined_by, usual_kinds
@@ -63,9 +63,12 @@ class MemoryServer:
         collects_at_once: bool = True,
     ) -> None:
         self.store = ObjectStore()
+        self.version = VERSION
+        """The answer to `/version`."""
         self.kinds: dict[str, ServedKind] = {}
         self._roots: dict[str, dict[str, ServedKind]] = {}
         self._of_manifests: dict[tuple[str, str], ServedKind] = {}
+        self._applied: dict[tuple[str, str], Json] = {}
         self._collects_at_once = collects_at_once
         for kind in usual_kinds():
             self.serve(kind)
@@ -116,6 +119,12 @@ class MemoryServer:
         self._finish()
         return stored
 
+    def remove(self, manifest: Json) -> None:
+        """Let an object vanish, whatever keeps it."""
+        kind = self.kind_of(manifest)
+        self._writes.remove(kind, self.store.objects[kind][key_of(manifest)])
+        self._finish()
+
     def add_namespace(self, name: str) -> None:
         """Let a namespace be there."""
         if self.find("namespaces", name) is None:
@@ -137,6 +146,17 @@ class MemoryServer:
     def path_of(self, manifest: Json) -> str:
         """Return the path of an object."""
         return self.kind_of(manifest).path(*key_of(manifest))
+
+    def place_of(self, path: str) -> tuple[ServedKind, Key]:
+        """Return the kind, the namespace and the name in a path."""
+        return self._address(path)[:2]
+
+    def withdraw(self, name: str) -> None:
+        """Serve a kind no longer."""
+        kind = self.kinds.pop(name)
+        del self._of_manifests[kind.api_version, kind.kind], self._roots[kind.api_version][kind.plural]
+        if not self._roots[kind.api_version]:
+            del self._roots[kind.api_version]
 
     def serve(self, kind: ServedKind) -> None:
         """Serve one more kind, as a CustomResourceDefinition that is created does too."""
@@ -169,12 +189,12 @@ class MemoryServer:
         plural, name, subresource = (*rest, "", "", "")[:3]
         kind = served.get(plural)
         if kind is None or (namespace and not kind.is_namespaced) or not _has(kind, subresource):
-            raise StatusError(404, "NotFound", "the server could not find the requested resource")
+            raise StatusError(404, "", "the server could not find the requested resource")
         return _Address(kind, (namespace, name), subresource, dict(parse_qsl(query)) if query else {})
 
     def _get(self, path: str, accept: str) -> Json:
         if path == "/version":
-            return VERSION
+            return self.version
         if (root := path.removeprefix("/apis/").removeprefix("/api/")) in self._roots:
             return _resource_list(root, self._roots[root])
         if root.startswith(("apis", "/apis")) or any(one.startswith(f"{root}/") for one in self._roots):
@@ -235,23 +255,37 @@ class MemoryServer:
         if kind.name == "leases" and key not in self.store.objects[kind] and not given.get("uid"):
             return 201, self._create(kind, value, is_dry=is_dry)
         before = self._writes.found(kind, key, {"uid": given.get("uid")})
-        if not given.get("resourceVersion") and (kind.schema or kind.name in {"leases", "poddisruptionbudgets"}):
+        if not given.get("resourceVersion") and (
+            kind.schema or kind.name in {"leases", "csinodes", "poddisruptionbudgets"}
+        ):
             raise invalid("metadata.resourceVersion", "must be specified for an update")
         return 200, self._writes.update(kind, before, value, of_status=bool(subresource), is_dry=is_dry)
 
     def _patch(self, address: _Address, patch: Json, content_type: str) -> Answer:
-        """Apply is taken as a merge patch that can create: the server keeps no managers of fields."""
         kind, key, subresource, query = address
         is_dry = "dryRun" in query
         if content_type not in {MERGE_PATCH, APPLY_PATCH} and (content_type != STRATEGIC_PATCH or kind.schema):
             raise StatusError(415, "UnsupportedMediaType", f"the body of the request is in {content_type}")
-        if content_type == APPLY_PATCH and key not in self.store.objects[kind]:
-            return 201, self._create(kind, _placed(patch, kind, key), is_dry=is_dry)
+        if content_type == APPLY_PATCH:
+            return self._apply(address, _placed(patch, kind, key))
         before = self._writes.found(kind, key)
         value = (strategically_merged if content_type == STRATEGIC_PATCH else merged)(before, patch)
         return 200, self._writes.update(
             kind, before, _placed(value, kind, key), of_status=bool(subresource), is_dry=is_dry
         )
+
+    def _apply(self, address: _Address, wanted: Json) -> Answer:
+        kind, key, subresource, query = address
+        before, is_dry, manager = self.store.objects[kind].get(key), "dryRun" in query, query.get("fieldManager", "")
+        if before is None:
+            answer = 201, self._create(kind, wanted, is_dry=is_dry)
+        else:
+            last = self._applied.get((before["metadata"]["uid"], manager), {})
+            value = applied(before, wanted, last, is_forced=query.get("force") == "true")
+            answer = 200, self._writes.update(kind, before, value, of_status=bool(subresource), is_dry=is_dry)
+        if not is_dry:
+            self._applied[answer[1]["metadata"]["uid"], manager] = wanted
+        return answer
 
 
 def _has(kind: ServedKind, subresource: str) -> bool:
