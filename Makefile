@@ -11,7 +11,7 @@ SECOND_TRIES ?= 2
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -99,6 +99,11 @@ brute-force: sync ## compare victims, gangs and fair shares with exhaustive solv
 
 histories: sync ## play HISTORIES=1000 random histories and check them (SEED=7 tells one; AGAINST=commit plays that scheduler)
 	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),1000) $(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
+
+# atheris has wheels for few platforms, so it is not in the lock file.
+fuzz: sync ## fuzz the parsers with atheris, for FUZZ_SECONDS=60 each (Linux; ONLY=cel,calls,quantity,version,table)
+	@$(PY) -m pip install --disable-pip-version-check --quiet atheris==3.0.0
+	@$(TOOLS) $(PY) -m dra_fuzz --seconds $(or $(FUZZ_SECONDS),60) $(if $(ONLY),--only $(ONLY))
 
 oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)
 	@$(TOOLS) $(PY) -m dra_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)

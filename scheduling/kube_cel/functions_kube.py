@@ -128,19 +128,24 @@ def _version(value: Value) -> Version:
     raise no_such_overload()
 
 
+def _signed(number: int) -> int:
+    """Return an unsigned number as Kubernetes hands it to CEL: from 2^63 on it is negative."""
+    return number - 2**64 if number >= 2**63 else number
+
+
 def major(value: Value) -> int:
     """Return the first number of a version."""
-    return _version(value).major
+    return _signed(_version(value).major)
 
 
 def minor(value: Value) -> int:
     """Return the second number of a version."""
-    return _version(value).minor
+    return _signed(_version(value).minor)
 
 
 def patch(value: Value) -> int:
     """Return the third number of a version."""
-    return _version(value).patch
+    return _signed(_version(value).patch)
 
 
 _LABEL = "[a-z0-9]([-a-z0-9]*[a-z0-9])?"

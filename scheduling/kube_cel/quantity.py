@@ -170,7 +170,11 @@ def _parse(text: str) -> Quantity:
         raise ValueError(_refusal(text))
     mantissa = int(whole + fraction)
     nano, family = _scaled(mantissa, len(fraction), suffix, text)
-    return Quantity(-nano if sign == "-" else nano, family)
+    found = Quantity(-nano if sign == "-" else nano, family)
+    # What is read must be readable again once it is written, in a dump or a recording.
+    if len(str(found)) > MAX_TEXT_LENGTH:
+        raise ValueError(_refusal(text))
+    return found
 
 
 def _scaled(mantissa: int, decimals: int, suffix: str, text: str) -> tuple[int, Family]:
@@ -205,7 +209,8 @@ def _binary_text(value: int) -> str:
 
 def _decimal_text(nano: int, family: Family) -> str:
     exponent = -9
-    while nano % 1000 == 0 and (exponent < _MAX_SUFFIX_EXPONENT or family is Family.EXPONENT):
+    largest = MAX_EXPONENT if family is Family.EXPONENT else _MAX_SUFFIX_EXPONENT
+    while nano % 1000 == 0 and exponent < largest:
         nano //= 1000
         exponent += 3
     if family is Family.EXPONENT:
