@@ -1,5 +1,6 @@
 import os
 import uuid
+from collections import Counter
 from collections.abc import Iterator
 
 import pytest
@@ -31,11 +32,29 @@ settings.register_profile("long", UNTIMED, max_examples=5_000)
 settings.load_profile(os.environ.get("DRA_HYPOTHESIS", "reproducible"))
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--sample", action="store_true", help="run only a sample of the tests that are marked as sampled")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     """Marks what needs the control plane. Every process of a run in parallel has one of its own."""
     for item in items:
         if "control_plane" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.controlplane)
+    if config.getoption("sample"):
+        left_out = set(beyond_the_sample(items))
+        config.hook.pytest_deselected(items=list(left_out))
+        items[:] = [item for item in items if item not in left_out]
+
+
+def beyond_the_sample(items: list[pytest.Item]) -> Iterator[pytest.Item]:
+    cases: Counter[str] = Counter()
+    for item in items:
+        if mark := item.get_closest_marker("sampled"):
+            test = item.nodeid.partition("[")[0]
+            if cases[test] % mark.kwargs["every"]:
+                yield item
+            cases[test] += 1
 
 
 @pytest.fixture(scope="session", autouse=True)

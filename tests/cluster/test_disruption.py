@@ -225,6 +225,7 @@ def test_pods_that_share_a_claim_leave_a_node_together_and_share_its_device_on_t
     assert stage.has_devices("left", 2)
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("write", "moment", "roles"),
     [

@@ -53,6 +53,7 @@ def live_and_end(scene: Scene) -> None:
 
 
 # About sixty writes are all that there are.
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("number", [1, 8, 15, 22, 29, 36, 43, 50, 57])
 def test_a_life_that_is_cut_is_gone_on_with(scene: Scene, proxy: Proxy, whole: Whole, number: int) -> None:
     scene.open_pool()

@@ -28,6 +28,7 @@ def empty(world: World, scheduler: RunningOperator) -> Iterator[World]:
     world.leave()
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("case", ONCE, ids=[case.name for case in ONCE])
 def test_a_case_comes_true_on_an_api_server(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
@@ -38,6 +39,7 @@ def test_a_case_comes_true_on_an_api_server(
     assert play.pods_come() == []
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("case", TWICE, ids=[case.name for case in TWICE])
 def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
@@ -45,6 +47,7 @@ def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     comes_true_twice(empty, case, scheduler, binder)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.controlplane
 @pytest.mark.parametrize("case", SWITCHED, ids=[case.name for case in SWITCHED])
 def test_a_case_with_gates_of_its_own_comes_true_where_they_are_on(apart: Apart, site: World, case: Case) -> None:

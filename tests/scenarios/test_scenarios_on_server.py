@@ -20,6 +20,7 @@ def both_roles(apart: Apart) -> Iterator[RunningOperator]:
     operator.kill()
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" not in one.world], ids=str)
 def test_on_an_api_server(
     world: World, scheduler: RunningOperator, binder: RunningOperator, scenario: Scenario
