@@ -206,7 +206,7 @@ def test_only_a_claim_that_exists_is_a_link(tmp_path):
 
     assert "typo (not found)" in part(site, "/pods/default/p", "claims")
     assert "/claims/" not in site.get("/pods/default/p").html
-    assert 'href="/claims/notebooks/katherine-gpu"' in example().get("/pods/notebooks/katherine").html
+    assert 'href="/claims/notebooks/notebook-6-gpu"' in example().get("/pods/notebooks/notebook-6").html
 
 
 def test_files_for_another_scheduler_name_the_flag_that_shows_their_jobs(tmp_path):

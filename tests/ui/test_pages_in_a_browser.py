@@ -107,7 +107,7 @@ def crawled(view) -> dict[str, str]:
 def is_sampled(path: str) -> bool:
     if path.startswith("devices/"):
         return "h100-a3" in path or "a100-d1" in path
-    return "%3Cimg" in path.rpartition("/")[2] or "katherine" in path
+    return "%3Cimg" in path.rpartition("/")[2] or "notebook-6" in path
 
 
 @pytest.fixture(scope="module")

@@ -95,7 +95,7 @@ def test_a_queue_above_its_quota_borrows_from_the_siblings_below_theirs(example)
 
 def test_the_page_of_a_queue_has_the_queues_and_the_waiting_jobs_below_it(example):
     assert set(rows(example, "/queues/product", "tree")) == {"product/gpu", "notebooks/gpu", "serving/gpu"}
-    assert names(rows(example, "/queues/product", "line")) == {"katherine", "chat-canary-0"}
+    assert names(rows(example, "/queues/product", "line")) == {"notebook-6", "chat-canary-0"}
     assert set(rows(example, "/queues/product", "resources")) == {"gpu", "cpu", "memory"}
     assert example.get("/queues/nobody").status == 404
 
@@ -140,7 +140,7 @@ def test_gpu_hours_follow_the_filters():
     ("query", "expected"),
     [
         ("q=LLM+long", {"llm-long-context"}),
-        ("state=waiting&queue=product", {"katherine", "chat-canary-0"}),
+        ("state=waiting&queue=product", {"notebook-6", "chat-canary-0"}),
         ("state=waiting&namespace=language", {"llm-long-context", "moe-train"}),
         ("reason=NoMatchingDevice", {"legacy-asr"}),
         ("reason=NotEnoughDevices&namespace=speech", {"alignment", "translate"}),
