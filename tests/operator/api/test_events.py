@@ -1,9 +1,9 @@
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import node, pod
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, ConflictError, MissingError, ThrottledError, UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operator.api.events import AT_ONCE, MAX_WAITING, PER_SECOND, EventMessage, EventType, Recorder, Regarding
@@ -23,7 +23,7 @@ def notice(
 
 class World:
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.clock = ManualClock()
         self.pauses: list[float] = []
         self.recorder = Recorder(self.api, "tester", self.clock, sleep=self.pause)
@@ -80,7 +80,7 @@ async def test_counting_goes_on_after_a_restart(world: World) -> None:
 
 async def test_an_event_that_has_expired_is_begun_anew(world: World) -> None:
     await world.tell(notice())
-    world.api.objects.clear()
+    world.api.remove(*world.api.objects)
 
     await world.tell(notice())
 

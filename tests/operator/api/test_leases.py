@@ -2,8 +2,8 @@ import asyncio
 
 import pytest
 
-from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
-from dra_operating.api import ApiInMemory, Fault
+from dra_apiserver.client import Fault, MemoryApi
+from dra_kube.errors import ApiError, ConflictError, UnclearError
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operator.api.leases import Election, Leadership
@@ -17,7 +17,7 @@ LEASE = "/apis/coordination.k8s.io/v1/namespaces/system/leases/dra-scheduler"
 class Replica:
     """One of several that want the same Lease."""
 
-    def __init__(self, name: str, api: ApiInMemory, clock: ManualClock) -> None:
+    def __init__(self, name: str, api: MemoryApi, clock: ManualClock) -> None:
         self.changes: list[bool] = []
         self.leadership = Leadership(Role.SCHEDULER, self._changed, clock)
         settings = Settings.from_environment({"DRA_IDENTITY": name, "DRA_NAMESPACE": "system"})
@@ -38,7 +38,8 @@ class Replica:
 
 class World:
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
+        self.api.server.add_namespace("system")
         self.clock = ManualClock()
         self.one = self.replica("one")
         self.two = self.replica("two")
@@ -90,7 +91,7 @@ async def test_a_lease_that_nobody_renews_is_taken_over_when_it_has_run_out(worl
 
 async def test_the_clocks_of_two_hosts_need_not_agree(world: World) -> None:
     await world.one.turn()
-    world.api.objects[LEASE]["spec"]["renewTime"] = "1999-12-31T23:59:59.000000Z"
+    world.api.edit(LEASE, {"spec": {"renewTime": "1999-12-31T23:59:59.000000Z"}})
 
     await world.two.turn()
 
@@ -129,7 +130,7 @@ async def test_a_lead_that_lapsed_for_a_moment_is_begun_anew(world: World) -> No
 
 async def test_a_holder_that_finds_another_in_its_place_steps_back(world: World) -> None:
     await world.one.turn()
-    world.api.objects[LEASE]["spec"]["holderIdentity"] = "two"
+    world.api.edit(LEASE, {"spec": {"holderIdentity": "two"}})
 
     await world.one.turn()
 
@@ -139,7 +140,7 @@ async def test_a_holder_that_finds_another_in_its_place_steps_back(world: World)
 
 async def test_of_two_that_write_at_once_one_gets_it(world: World) -> None:
     await world.one.turn()
-    world.api.objects[LEASE]["spec"]["holderIdentity"] = ""
+    world.api.edit(LEASE, {"spec": {"holderIdentity": ""}})
 
     await asyncio.gather(world.one.turn(), world.two.turn())
 
@@ -203,7 +204,7 @@ async def test_no_right_to_leases_means_no_lead(world: World) -> None:
 
 def test_without_an_election_a_replica_leads_for_good() -> None:
     clock = ManualClock()
-    replica = Replica("only", ApiInMemory(), clock)
+    replica = Replica("only", MemoryApi(), clock)
 
     replica.leadership.take()
     clock.advance(1e9)
@@ -238,8 +239,7 @@ NAMESPACES = "/api/v1/namespaces"
 
 
 def without_namespace(world: World, namespace: str, *faults: Fault) -> Election:
-    gone = MissingError("create", 404, message=f'namespaces "{namespace}" not found')
-    world.api.faults += [Fault(verb="create", path="leases$", error=gone), *faults]
+    world.api.faults += faults
     settings = Settings.from_environment({"DRA_NAMESPACE": namespace})
     return Election(world.api, world.one.leadership, settings, world.clock)
 
@@ -256,8 +256,7 @@ async def test_the_namespace_of_an_installation_is_created_at_the_start_only(wor
     assert (world.one.is_leading, election.problem) == (True, "")
     assert f"{NAMESPACES}/{DEFAULT_NAMESPACE}" in world.api.objects
 
-    world.api.objects.clear()
-    without_namespace(world, DEFAULT_NAMESPACE)
+    world.api.remove(*world.api.objects, f"{NAMESPACES}/{DEFAULT_NAMESPACE}")
     await take_part(election)
     assert world.api.objects == {}
     assert "create the namespace" in election.problem
@@ -278,5 +277,6 @@ async def test_a_missing_namespace_is_a_problem_until_it_is_there(
     assert election.problem.startswith(f"no Lease can be created in namespace {namespace} (")
     assert "DRA_NAMESPACE" in election.problem
 
+    world.api.server.add_namespace(namespace)
     await take_part(election)
     assert (world.one.is_leading, election.problem) == (True, "")

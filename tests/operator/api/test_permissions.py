@@ -1,9 +1,9 @@
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.api import Json
 from dra_kube.errors import UnclearError
 from dra_kube.resources import Resource
-from dra_operating.api import ApiInMemory, Fault
 from dra_operator.api.discovery import optional, unserved
 from dra_operator.api.permissions import Permission, missing, needed
 from dra_operator.api_resources import BETA_TAINT_RULES, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
@@ -14,14 +14,14 @@ def of_roles(roles: str, **more: str) -> set[str]:
     return {str(one) for one in needed(Settings.from_environment({"DRA_ROLES": roles, **more}))}
 
 
-class Reviewing(ApiInMemory):
+class Reviewing(MemoryApi):
     """Grants everything but what it is told."""
 
     def __init__(self, denied: Permission) -> None:
         super().__init__()
         self.denied = denied
 
-    async def create(self, path: str, body: Json) -> Json:
+    async def request(self, method: str, path: str, body: Json) -> Json:
         asked = body["spec"]["resourceAttributes"]
         fields = ("verb", "group", "resource", "subresource", "namespace", "name")
         return {"status": {"allowed": Permission(**{key: asked[key] for key in fields}) != self.denied}}
@@ -75,12 +75,9 @@ async def test_a_permission_that_is_missing_is_named() -> None:
     )
 
 
-def cluster_without(*plurals: str) -> ApiInMemory:
-    api = ApiInMemory()
-    for root in {resource.root for resource in WATCHED}:
-        served = [{"name": one.plural} for one in WATCHED if one.root == root and one.plural not in plurals]
-        if served:
-            api.put(root, {"metadata": {}, "resources": served})
+def cluster_without(*plurals: str) -> MemoryApi:
+    api = MemoryApi()
+    api.serve_only(*(one for one in WATCHED if one.plural not in plurals))
     return api
 
 
@@ -112,10 +109,8 @@ async def test_an_old_cluster_is_told_what_is_needed() -> None:
 async def test_rules_are_read_in_the_newest_version_that_is_served(
     served: tuple[Resource, ...], found: tuple[Resource, ...]
 ) -> None:
-    api = cluster_without()
-    for resource in served:
-        others = (await api.get(resource.root))["resources"] if resource is TAINT_RULES else []
-        api.put(resource.root, {"metadata": {}, "resources": [*others, {"name": resource.plural}]})
+    api = MemoryApi()
+    api.serve_only(*WATCHED, *served)
 
     assert await unserved(api) == ()
     assert await optional(api) == found

@@ -41,7 +41,7 @@ def is_released(rig, name="n"):
 
 
 def force_away(rig, name="n"):
-    rig.world.server.patch(f"{NODE_CLAIMS}/{name}", {"metadata": {"finalizers": []}})
+    rig.world.server.edit(f"{NODE_CLAIMS}/{name}", {"metadata": {"finalizers": []}})
     rig.world.server.delete(f"{NODE_CLAIMS}/{name}")
 
 
@@ -191,10 +191,10 @@ async def test_a_machine_without_a_node_claim_is_removed_and_those_of_others_sta
 async def test_a_machine_stays_whose_node_claim_has_not_been_seen(rig):
     async with rig.world.role():
         await bring_up(rig)
-    rig.world.server.requests.clear()
+    rig.world.server.calls.clear()
     with rig.world.behind("NodeClaim"):
         async with rig.world.role():
-            await rig.world.until(lambda: ("GET", CLAIM) in rig.world.server.requests)
+            await rig.world.until(lambda: ("get", CLAIM) in rig.world.server.asked())
             assert not (await rig.provider.get("n")).is_deleting
 
     assert rig.machines() == ["n"]

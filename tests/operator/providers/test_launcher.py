@@ -223,7 +223,7 @@ async def test_a_missing_machine_is_given_up_only_when_its_node_is_not_ready(wor
         cloud.changed("n")
         await world.until(lambda: world.notices.told)
         assert (world.notices.told[0].reason, is_deleted(world)) == ("MachineNotFound", False)
-        world.server.patch(NODE, {"status": node_of("n", "", "Unknown")["status"]})
+        world.server.edit(NODE, {"status": node_of("n", "", "Unknown")["status"]})
         await world.until(lambda: is_deleted(world))
 
 
@@ -246,7 +246,7 @@ async def test_a_machine_stays_whose_node_has_not_been_seen(world, cloud):
         with world.behind("Node"):
             world.server.put(NODE, node_of("n", "paper://n"))
             world.server.delete(CLAIM)
-            await world.until(lambda: ("GET", NODES) in world.server.requests)
+            await world.until(lambda: ("get", NODES) in world.server.asked())
 
     assert cloud.calls == ["create"]
 
@@ -283,7 +283,7 @@ async def test_a_registered_node_is_removed_whose_machine_went_while_nobody_ran(
     cloud.machines.clear()
     world.server.put(NODE, node_of("n", "paper://n"))
     owner = {"kind": "NodeClaim", "name": "n", "uid": world.get(CLAIM)["metadata"]["uid"]}
-    world.server.patch(NODE, {"metadata": {"ownerReferences": [owner]}})
+    world.server.edit(NODE, {"metadata": {"ownerReferences": [owner]}})
     world.end_claim()
     async with world.role():
         await world.until(lambda: is_released(world))
@@ -310,7 +310,7 @@ async def test_the_provider_is_told_that_nobody_has_drained_the_node(world, clou
     async with world.role():
         await world.until(lambda: is_launched(world))
         world.server.put(NODE, node_of("n", "paper://n"))
-        world.server.patch(CLAIM, {"metadata": {"finalizers": [FINALIZER]}})
+        world.server.edit(CLAIM, {"metadata": {"finalizers": [FINALIZER]}})
         world.server.delete(CLAIM)
         await world.until(lambda: not world.get(CLAIM))
 
@@ -332,7 +332,7 @@ async def test_no_machine_is_an_orphan_to_a_server_without_node_claims(world, cl
     cloud.machines["old"] = ProviderMachine(name="old", claim_uid="gone")
     world.server.before = lambda _, path: MissingError("get", 404) if path.endswith("/old") else None
     async with world.role():
-        await world.until(lambda: ("GET", f"{NODE_CLAIMS}/old") in world.server.requests)
+        await world.until(lambda: ("get", f"{NODE_CLAIMS}/old") in world.server.asked())
 
     assert "old" in cloud.machines
 
@@ -340,7 +340,7 @@ async def test_no_machine_is_an_orphan_to_a_server_without_node_claims(world, cl
 async def test_a_node_claim_from_a_backup_keeps_its_machine(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
-    world.server.patch(CLAIM, {"metadata": {"uid": "restored"}})
+    world.server.edit(CLAIM, {"metadata": {"uid": "restored"}})
     async with world.role():
         await world.until(lambda: True)
 
@@ -415,7 +415,7 @@ async def test_a_node_claim_says_which_provider_it_waits_for(world, monkeypatch)
     async with world.role():
         await world.until(lambda: said(world)[0])
         assert said(world)[1:] == ("ProviderNotRunning", "small in a is of the provider kwok, which has not taken it")
-        world.server.patch(f"{TYPES}/small", {"metadata": {"labels": {PROVIDER: "paper"}}})
+        world.server.edit(f"{TYPES}/small", {"metadata": {"labels": {PROVIDER: "paper"}}})
         await world.until(lambda: is_launched(world))
 
 
@@ -424,7 +424,7 @@ async def test_a_node_claim_of_an_earlier_release_is_kwoks_unless_its_machine_is
     world = Machines()
     world.claim()
     held = {"metadata": {"finalizers": [TERMINATION, FINALIZER]}, "status": {"providerID": provider_id}}
-    world.server.patch(CLAIM, held)
+    world.server.edit(CLAIM, held)
     world.end_claim()
     async with world.role():
         await world.until(lambda: is_released(world) == is_kwoks)

@@ -4,10 +4,10 @@ from collections.abc import AsyncIterator, Callable
 import pytest
 from aiohttp import web
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.http import access_to, ignore_lists, serving
 from dra_operating.objects import at, raw
@@ -34,7 +34,7 @@ class World:
         self.told: list[str] = []
         self.watches = watches = Watches(ManualClock(), ignore_lists)
         watches[Pod].page([], 0, first=True, last=True)
-        recorder = Recorder(ApiInMemory(), "tester", ManualClock())
+        recorder = Recorder(MemoryApi(), "tester", ManualClock())
         self.intake = Intake(self.cache, watches, BadInput(recorder), [self])
         self.audit = Audit(api, self.cache, watches, self.intake)
 
@@ -108,8 +108,8 @@ def test_a_watch_without_news_is_looked_at_soon_and_then_less_and_less_often() -
     clock = ManualClock()
     watches = Watches(clock, ignore_lists, [PODS])
     cache = Cache()
-    intake = Intake(cache, watches, BadInput(Recorder(ApiInMemory(), "tester", clock)), [])
-    audit = Audit(ApiInMemory(), cache, watches, intake, clock=clock, quiet_seconds=10.0)
+    intake = Intake(cache, watches, BadInput(Recorder(MemoryApi(), "tester", clock)), [])
+    audit = Audit(MemoryApi(), cache, watches, intake, clock=clock, quiet_seconds=10.0)
     looks = []
     for second in range(1, 200):
         clock.advance(1.0)
@@ -166,9 +166,7 @@ class Quiet:
     """A watch without news, and an audit that runs every second."""
 
     def __init__(self) -> None:
-        self.clock, self.api, cache = ManualClock(), ApiInMemory(), Cache()
-        for limit in (1, PAGE):
-            self.api.put(f"{PODS.path}?limit={limit}", {"metadata": {}, "items": []})
+        self.clock, self.api, cache = ManualClock(), MemoryApi(), Cache()
         self.watches = Watches(self.clock, ignore_lists, [PODS])
         self.watches[Pod].page([], 0, first=True, last=True)
         intake = Intake(cache, self.watches, BadInput(Recorder(self.api, "tester", self.clock)), [])

@@ -1,8 +1,8 @@
 import pytest
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import GPU_CLASS, device, device_class, devices, resource_slice
 from dra_builders.values import pool as pool_of
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import at
@@ -19,7 +19,7 @@ class World:
     """DeviceProblems about the objects that were added."""
 
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.pools = PoolIndex()
         self.recorder = Recorder(self.api, "tester", ManualClock())
         self.device_problems = DeviceProblems(self.recorder, self.pools.problem)

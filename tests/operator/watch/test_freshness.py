@@ -2,23 +2,29 @@ import asyncio
 
 import pytest
 
+from dra_apiserver.client import MemoryApi
 from dra_kube.api import Json
-from dra_operating.requests import RequestsInMemory
 from dra_operator.api_resources import NODES, PODS
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import AT_ONCE, Freshness, on_node
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import read_as
 
-NODE = "/api/v1/nodes/n"
-ON_NODE = "/api/v1/pods?fieldSelector=spec.nodeName%3Dn"
+NOW = 50
 
 
-def a_node(*, version: int = 5, uid: str = "u", name: str = "n") -> Json:
+def a_node(*, version: int = NOW, uid: str = "u", name: str = "n") -> Json:
     return {"metadata": {"name": name, "uid": uid, "resourceVersion": str(version)}, "spec": {}}
 
 
-def freshness_of(server: RequestsInMemory, *seen: Json) -> Freshness:
+def server_with(node: Json) -> MemoryApi:
+    server = MemoryApi()
+    server.server.store.version = NOW - 1
+    server.put(f"{NODES.path}/{node['metadata']['name']}", node)
+    return server
+
+
+def freshness_of(server: MemoryApi, *seen: Json) -> Freshness:
     cache = Cache()
     for one in seen:
         cache.put(read_as(Node, one))
@@ -29,23 +35,22 @@ def freshness_of(server: RequestsInMemory, *seen: Json) -> Freshness:
     ("seen", "is_seen"),
     [
         ((), False),
-        ((a_node(version=4),), False),
+        ((a_node(version=NOW - 1),), False),
         ((a_node(uid="another"),), False),
         ((a_node(),), True),
-        ((a_node(version=6),), True),
+        ((a_node(version=NOW + 1),), True),
     ],
     ids=["absent", "older", "another of its name", "as it is", "newer"],
 )
 async def test_an_object_is_seen_when_it_is_known_as_it_is_now(seen: tuple[Json, ...], *, is_seen: bool) -> None:
-    server = RequestsInMemory(lists={NODES.path: [a_node()]})
-    server.put(NODE, a_node())
+    server = server_with(a_node())
 
     assert await freshness_of(server, *seen).has(NODES, "n") is is_seen
     assert await freshness_of(server, *seen).has_all(NODES) is is_seen
 
 
 async def test_what_is_not_there_need_not_be_seen() -> None:
-    known = freshness_of(RequestsInMemory(), a_node())
+    known = freshness_of(MemoryApi(), a_node())
 
     assert await known.has(NODES, "n")
     assert await known.has_all(NODES)
@@ -54,28 +59,25 @@ async def test_what_is_not_there_need_not_be_seen() -> None:
 async def test_what_cannot_be_read_is_never_in_the_cache_and_need_not_be_seen() -> None:
     unreadable = {**a_node(), "spec": {"taints": "none"}}
 
-    assert await freshness_of(RequestsInMemory(lists={NODES.path: [unreadable]})).has_all(NODES)
+    assert await freshness_of(server_with(unreadable)).has_all(NODES)
 
 
 async def test_only_what_is_asked_for_need_be_seen() -> None:
-    pods: list[Json] = [{"metadata": {"name": "p", "namespace": "default", "uid": "u", "resourceVersion": "1"}}]
-    server = RequestsInMemory(lists={ON_NODE: pods, NODES.path: [a_node(name="other")]})
+    server = server_with(a_node(name="other"))
+    server.put("/api/v1/namespaces/default/pods/p", {"spec": {"nodeName": "n"}})
 
     assert not await freshness_of(server).has_all(PODS, on_node("n"))
     assert await freshness_of(server).has_all(PODS, on_node("another"))
     assert await freshness_of(server).has_all(NODES, includes=lambda one: one["metadata"]["name"] == "n")
 
 
-class Slow(RequestsInMemory):
+class Slow(MemoryApi):
     """Answers when it is told to."""
 
     def __init__(self) -> None:
-        super().__init__(lists={NODES.path: [a_node()]})
+        super().__init__(server_with(a_node()).server)
         self.asked = 0
         self.is_open = asyncio.Event()
-
-    def learn(self, answer: Json) -> None:
-        """What is written comes back by the watch."""
 
     async def request(
         self, method: str, path: str, body: Json | None = None, *, content_type: str = "", accept: str = ""
@@ -88,7 +90,7 @@ class Slow(RequestsInMemory):
 async def waiting(known: Freshness, *selectors: str) -> list[asyncio.Task[bool]]:
     questions = []
     for selector in selectors:
-        questions.append(asyncio.create_task(known.has_all(NODES, selector)))
+        questions.append(asyncio.create_task(known.has_all(PODS if selector else NODES, selector)))
         await asyncio.sleep(0)
         await asyncio.sleep(0)
     return questions

@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 from structlog.testing import capture_logs
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import node, pod, resource_slice
 from dra_kube.api import Json
 from dra_kube.resources import Kind, Resource
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import held_claim, raw
@@ -32,7 +32,7 @@ class World:
     """An intake with everything behind it, and a listener that remembers."""
 
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.cache = Cache()
         self.recorder = Recorder(self.api, "tester", ManualClock())
         self.watches = Watches(ManualClock(), self._listed)

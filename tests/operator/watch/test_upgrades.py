@@ -2,9 +2,9 @@
 
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
-from dra_operating.api import ApiInMemory, Fault
 from dra_operator.api_resources import BIND_REQUESTS, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
 from dra_operator.watch.upgrades import CONFIRMATIONS, Upgrades
 
@@ -15,17 +15,10 @@ class Place:
     """A cluster, and an operator that has found these optional kinds when it started."""
 
     def __init__(self, *optional: Resource) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.reasons: list[str] = []
-        self.serve(*WATCHED, *optional)
+        self.api.serve_only(*WATCHED, *optional)
         self.upgrades = Upgrades(self.api, optional, self.reasons.append)
-
-    def serve(self, *resources: Resource) -> None:
-        """From now on these kinds are served, and no others."""
-        self.api.objects.clear()
-        for root in {one.root for one in resources}:
-            served = [{"name": one.plural} for one in resources if one.root == root]
-            self.api.put(root, {"metadata": {}, "resources": served})
 
     async def look(self, times: int = CONFIRMATIONS) -> None:
         for _ in range(times):
@@ -43,7 +36,7 @@ async def test_as_long_as_nothing_changes_the_process_goes_on() -> None:
 @pytest.mark.parametrize("new", [TAINT_RULES, *NODE_KINDS], ids=lambda one: str(one.plural))
 async def test_a_kind_that_is_new_ends_the_process_once(new: Resource) -> None:
     place = Place()
-    place.serve(*WATCHED, new)
+    place.api.serve_only(*WATCHED, new)
 
     await place.look(3 * CONFIRMATIONS)
 
@@ -53,7 +46,7 @@ async def test_a_kind_that_is_new_ends_the_process_once(new: Resource) -> None:
 
 async def test_an_optional_kind_that_has_gone_ends_the_process() -> None:
     place = Place(*NODE_KINDS)
-    place.serve(*WATCHED, INSTANCE_TYPES)
+    place.api.serve_only(*WATCHED, INSTANCE_TYPES)
 
     await place.look()
 
@@ -64,7 +57,7 @@ async def test_an_optional_kind_that_has_gone_ends_the_process() -> None:
 async def test_while_kinds_come_one_by_one_nothing_ends() -> None:
     place = Place()
     for number in range(1, len(NODE_KINDS) + 1):
-        place.serve(*WATCHED, *NODE_KINDS[:number])
+        place.api.serve_only(*WATCHED, *NODE_KINDS[:number])
         await place.look(CONFIRMATIONS - 1)
     assert place.reasons == []
 
@@ -76,9 +69,9 @@ async def test_while_kinds_come_one_by_one_nothing_ends() -> None:
 async def test_a_kind_that_is_away_for_a_moment_ends_nothing() -> None:
     place = Place(*NODE_KINDS)
     for _ in range(3):
-        place.serve(*WATCHED)
+        place.api.serve_only(*WATCHED)
         await place.look(CONFIRMATIONS - 1)
-        place.serve(*WATCHED, *NODE_KINDS)
+        place.api.serve_only(*WATCHED, *NODE_KINDS)
         await place.look(1)
 
     assert place.reasons == []
@@ -86,12 +79,12 @@ async def test_a_kind_that_is_away_for_a_moment_ends_nothing() -> None:
 
 async def test_a_kind_that_has_to_be_there_is_waited_for() -> None:
     place = Place()
-    place.serve(*(one for one in WATCHED if one is not BIND_REQUESTS))
+    place.api.serve_only(*(one for one in WATCHED if one is not BIND_REQUESTS))
     await place.look()
 
     (line,) = place.upgrades.problems
     assert line.startswith("the cluster does not serve bindrequests in scheduling.run.ai/v1alpha2")
-    place.serve(*WATCHED)
+    place.api.serve_only(*WATCHED)
     await place.look(1)
     assert (place.upgrades.problems, place.reasons) == ((), [])
 
@@ -107,11 +100,11 @@ async def test_as_long_as_nothing_changes_the_server_is_asked_once_a_minute() ->
 
 async def test_a_change_is_confirmed_within_seconds() -> None:
     place = Place()
-    place.serve(*WATCHED, *NODE_KINDS)
+    place.api.serve_only(*WATCHED, *NODE_KINDS)
     await place.look(1)
     assert place.upgrades.pause * CONFIRMATIONS <= 10
 
-    place.serve(*WATCHED)
+    place.api.serve_only(*WATCHED)
     await place.look(1)
 
     assert place.upgrades.pause == 60
@@ -119,11 +112,11 @@ async def test_a_change_is_confirmed_within_seconds() -> None:
 
 async def test_the_return_of_a_kind_that_has_to_be_there_is_seen_sooner() -> None:
     place = Place()
-    place.serve(*(one for one in WATCHED if one is not BIND_REQUESTS))
+    place.api.serve_only(*(one for one in WATCHED if one is not BIND_REQUESTS))
     await place.look(1)
     assert place.upgrades.pause == 10
 
-    place.serve(*WATCHED)
+    place.api.serve_only(*WATCHED)
     await place.look(1)
 
     assert place.upgrades.pause == 60
@@ -153,12 +146,12 @@ async def test_a_server_that_does_not_answer_says_nothing_about_kinds() -> None:
 )
 async def test_a_server_that_is_too_old_is_named_until_it_is_upgraded(said: dict[str, str], old: str) -> None:
     place = Place()
-    place.api.objects["/version"] = said
+    place.api.server.version = said
     await place.look(1)
     line = f"the API server acts as Kubernetes {old}: Kubernetes 1.36 or newer is needed"
     assert place.upgrades.outdated == ((line,) if old else ())
 
-    place.api.objects["/version"] = {"major": "1", "minor": "37"}
+    place.api.server.version = {"major": "1", "minor": "37"}
     await place.look(1)
 
     assert (place.upgrades.outdated, place.reasons) == ((), [])

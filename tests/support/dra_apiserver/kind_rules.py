@@ -121,7 +121,7 @@ def _namespace(namespace: Json) -> Json:
 
 
 def _pod_change(before: Json, after: Json) -> None:
-    old, new = before["spec"], after["spec"]
+    old, new = before.get("spec", {}), after.get("spec", {})
     gates = old.get("schedulingGates") or ()
     mutable = _MUTABLE_WHILE_GATED if gates else _MUTABLE_IN_PODS
     if old != new and any(old.get(name) != new.get(name) for name in {*old, *new} - mutable):

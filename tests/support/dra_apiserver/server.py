@@ -176,7 +176,7 @@ class MemoryServer:
         self.store.tell()
 
     def _define(self, kind: ServedKind, value: Json) -> None:
-        if kind.name == "customresourcedefinitions":
+        if kind.name == "customresourcedefinitions" and "spec" in value:
             self.serve(defined_by(value))
 
     def _address(self, path: str) -> _Address:

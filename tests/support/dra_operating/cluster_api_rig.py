@@ -2,14 +2,16 @@
 
 import asyncio
 import contextlib
-import copy
 from collections.abc import AsyncIterator, Iterable
 from typing import Any
 
+from dra_apiserver.client import Disturbance
+from dra_apiserver.object_store import StoredChange
+from dra_apiserver.patching import merged
+from dra_apiserver.served_kinds import custom_kind
 from dra_kube.api import Json
-from dra_operating.machines import Fault, Server
+from dra_operating.machines import SlowApi
 from dra_operating.provider_rigs import ProviderRig
-from dra_operator.pacing import timestamp
 from dra_operator.providers.launcher import Launcher
 from dra_operator.roles.cluster_api.machine_provider import ClusterApiProvider
 from dra_operator.settings import Settings
@@ -21,7 +23,6 @@ SERVERS = f"/apis/{INFRASTRUCTURE}/v1beta1/namespaces/fleet/metalmachines"
 CONFIGS = f"/apis/{BOOTSTRAP}/v1beta2/namespaces/fleet/kubeadmconfigs"
 SERVER_TEMPLATES, CONFIG_TEMPLATES = (f"{one.removesuffix('s')}templates" for one in (SERVERS, CONFIGS))
 PARTS = (MACHINES, SERVERS, CONFIGS)
-COLLECTIONS = (*PARTS, SERVER_TEMPLATES, CONFIG_TEMPLATES, PATTERN.rpartition("/")[0])
 CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 FINALIZER = "machine.cluster.x-k8s.io"
 SETTINGS = {
@@ -62,69 +63,32 @@ def pattern_objects() -> dict[str, Json]:
     }
 
 
-class ManagementServer(Server):
-    """A server that can be watched. While `is_working`, Machines are provisioned and deleted as by Cluster API."""
+class ManagementServer(SlowApi):
+    """While `is_working`, Machines are provisioned and deleted as by Cluster API."""
 
     def __init__(self) -> None:
         super().__init__()
         self.is_working = True
-        self.mute: set[str] = set()
-        """The collections whose watches hold their events back."""
         self.drained: list[str] = []
         """The Machines that Cluster API has drained."""
-        self._events: list[tuple[str, Json]] = []
-        self._news = asyncio.Event()
+        for path, kind in ((MACHINES, "Machine"), (SERVERS, "MetalMachine"), (CONFIGS, "KubeadmConfig")):
+            self.server.serve(custom_kind("/".join(path.split("/")[2:4]), kind))
         for path, body in pattern_objects().items():
+            self.server.serve(custom_kind(body["apiVersion"], body["kind"]))
             self.put(path, body)
         for name, labels in (
             (f"metalmachinetemplates.{INFRASTRUCTURE}", {"cluster.x-k8s.io/v1beta1": "v1beta1_v1alpha4"}),
             (f"kubeadmconfigtemplates.{BOOTSTRAP}", {f"cluster.x-k8s.io/{v}": v for v in ("v1beta1", "v1beta2")}),
         ):
-            self.put(f"{CRDS}/{name}", {"metadata": {"name": name, "labels": labels}})
+            self.put(f"{CRDS}/{name}", {"metadata": {"labels": labels}})
+        self.server.store.listeners.append(self._notice)
 
-    async def watch(self, path: str, version: str, *, accept: str = "") -> AsyncIterator[Json]:
-        """Yields the changes of a collection for ever."""
-        told = 0
-        while True:
-            if told == len(self._events) or path in self.mute:
-                await self._news.wait()
-                continue
-            (place, event), told = self._events[told], told + 1
-            if place.rpartition("/")[0] == path and int(event["object"]["metadata"]["resourceVersion"]) > int(version):
-                yield copy.deepcopy(event)
-
-    def speak(self) -> None:
-        """All watches catch up."""
-        self.mute.clear()
-        self._wake()
-
-    def put(self, path: str, body: Json) -> Json:
-        metadata = {"creationTimestamp": timestamp(), **body["metadata"]}
-        for part in {"labels", "annotations"} & metadata.keys():
-            metadata[part] = {key: value for key, value in metadata[part].items() if value is not None}
-        if path not in self.objects and path.startswith(f"{MACHINES}/") and self.is_working:
-            metadata["finalizers"] = [FINALIZER]
-        made = super().put(path, {**body, "metadata": metadata})
-        self._tell(path, "MODIFIED", made)
-        if path.startswith(f"{MACHINES}/"):
-            asyncio.get_running_loop().call_soon(self._reconcile, made["metadata"]["name"])
-        return made
-
-    def delete(self, path: str) -> Json:
-        return super().delete(path) if self.objects[path]["metadata"].get("finalizers") else self.remove(path)
-
-    def remove(self, path: str) -> Json:
-        """An object goes, whatever its finalizers."""
-        gone = self.objects.pop(path)
-        self._tell(path, "DELETED", {**gone, "metadata": {**gone["metadata"], "resourceVersion": self._now()}})
-        return gone
-
-    def _apply(self, method: str, path: str, body: Json) -> Json:
-        collection = path.partition("?")[0]
-        if method == "GET" and collection in COLLECTIONS:
-            items = [self.objects[f"{collection}/{name}"] for name in self.names(collection)]
-            return {"metadata": {"resourceVersion": self._now()}, "items": items}
-        return super()._apply(method, path, body)
+    def _notice(self, change: StoredChange) -> None:
+        if change.kind.kind == "Machine" and change.after:
+            name = change.after["metadata"]["name"]
+            if change.before is None and self.is_working:
+                self.edit(f"{MACHINES}/{name}", {"metadata": {"finalizers": [FINALIZER]}})
+            asyncio.get_running_loop().call_soon(self._reconcile, name)
 
     def _reconcile(self, name: str) -> None:
         path, clones = f"{MACHINES}/{name}", (f"{SERVERS}/{name}", f"{CONFIGS}/{name}")
@@ -134,23 +98,10 @@ class ManagementServer(Server):
         notes = machine["metadata"].get("annotations", {})
         if "deletionTimestamp" not in machine["metadata"]:
             if "providerID" not in machine["spec"] and all(one in self.objects for one in clones):
-                self.patch(path, {"spec": {"providerID": f"metal://{machine['metadata']['uid']}"}})
+                self.edit(path, {"spec": {"providerID": f"metal://{machine['metadata']['uid']}"}})
         elif not any(".delete.hook.machine.cluster.x-k8s.io/" in key for key in notes):
             self.drained += [] if "machine.cluster.x-k8s.io/exclude-node-draining" in notes else [name]
-            for one in (*clones, path):
-                if one in self.objects:
-                    self.remove(one)
-
-    def _now(self) -> str:
-        return str(next(self._versions))
-
-    def _tell(self, path: str, kind: str, body: Json) -> None:
-        self._events.append((path, {"type": kind, "object": copy.deepcopy(body)}))
-        self._wake()
-
-    def _wake(self) -> None:
-        self._news.set()
-        self._news = asyncio.Event()
+            self.remove(*(one for one in (*clones, path) if one in self.objects))
 
 
 class ClusterApiRig(ProviderRig):
@@ -181,16 +132,16 @@ class ClusterApiRig(ProviderRig):
             labels = {"cluster.x-k8s.io/cluster-name": "gpu", "dra-scheduler.dev/workload-cluster": cluster or None}
             notes = {"dra-scheduler.dev/nodeclaim": f"{note}/uid" if note else None}
             for part in reversed(PARTS):
-                metadata = {"name": one, "labels": labels, "annotations": notes}
+                metadata = {"name": one, "labels": merged({}, labels), "annotations": merged({}, notes)}
                 self.management.put(f"{part}/{one}", {"metadata": metadata, "spec": {"clusterName": "gpu"}})
 
     def delete_by_hand(self, name: str) -> None:
         self.management.delete(f"{MACHINES}/{name}")
 
     def requests(self) -> Iterable[tuple[str, str]]:
-        return (*super().requests(), *self.management.requests)
+        return (*super().requests(), *self.management.asked())
 
-    def disturb(self, before: Fault, after: Fault) -> None:
+    def disturb(self, before: Disturbance, after: Disturbance) -> None:
         super().disturb(before, after)
         self.management.before, self.management.after = before, after
 

@@ -10,9 +10,10 @@ from typing import Any
 
 from aiohttp import web
 
+from dra_apiserver.client import VERBS, Disturbance
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operating.machines import NODE_CLAIMS, NODES, Fault, Machines
+from dra_operating.machines import NODE_CLAIMS, NODES, Machines
 from dra_operator.providers import MachineProvider
 from dra_operator.providers.launcher import Launcher
 from dra_operator.roles.kwok.role import KwokRole
@@ -50,10 +51,10 @@ class ProviderRig(ABC):
         """Somebody else deletes a machine, which stays until the provider lets it go if the cloud allows for that."""
 
     def requests(self) -> Iterable[tuple[str, str]]:
-        """Method and path of every request of launcher and provider, to whomever."""
-        return self.world.server.requests
+        """Verb and path of every request of launcher and provider, to whomever."""
+        return self.world.server.asked()
 
-    def disturb(self, before: Fault, after: Fault) -> None:
+    def disturb(self, before: Disturbance, after: Disturbance) -> None:
         """Lets those requests fail, before they are applied or with their answers lost."""
         self.world.server.before, self.world.server.after = before, after
 
@@ -95,7 +96,7 @@ class KwokRig(ProviderRig):
 
     def requests(self) -> Iterable[tuple[str, str]]:
         # Leases are the kubelet's, for as long as it runs.
-        return [one for one in self.world.server.requests if "/leases" not in one[1]]
+        return [one for one in self.world.server.asked() if "/leases" not in one[1]]
 
     def register(self, name: str) -> None:
         """Its own kubelet sees to that."""
@@ -117,8 +118,8 @@ class ServerCloud:
     def __init__(self) -> None:
         self.servers: dict[str, Json] = {}
         self.requests: list[tuple[str, str]] = []
-        self.before: Fault = lambda _method, _path: None
-        self.after: Fault = lambda _method, _path: None
+        self.before: Disturbance = lambda _method, _path: None
+        self.after: Disturbance = lambda _method, _path: None
         self.is_full = False
         self._ids = itertools.count(1)
         self._ordered_away: set[str] = set()
@@ -141,7 +142,7 @@ class ServerCloud:
 
     async def _answer(self, request: web.BaseRequest) -> web.Response:
         body = await request.json() if request.can_read_body else {}
-        self.requests.append((request.method, request.path))
+        self.requests.append((VERBS[request.method], request.path))
         lost: ApiError | None = self.before(request.method, request.path)
         answer = web.Response(status=500) if lost else self._apply(request, body)
         return web.Response(status=500) if self.after(request.method, request.path) else answer
@@ -201,7 +202,7 @@ class ExampleRig(ProviderRig):
     def requests(self) -> Iterable[tuple[str, str]]:
         return (*super().requests(), *self.cloud.requests)
 
-    def disturb(self, before: Fault, after: Fault) -> None:
+    def disturb(self, before: Disturbance, after: Disturbance) -> None:
         super().disturb(before, after)
         self.cloud.before, self.cloud.after = before, after
 

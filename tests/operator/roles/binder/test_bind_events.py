@@ -1,9 +1,9 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi
 from dra_binder.ports import WaitCause
 from dra_builders.values import pod
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import bind_request
@@ -20,7 +20,7 @@ from dra_operator.roles.binder.role import EventReport
     ],
 )
 async def test_a_pod_is_told_how_its_bind_goes(ending: str, said: tuple[str, str, str]) -> None:
-    api = ApiInMemory()
+    api = MemoryApi()
     recorder = Recorder(api, "tester", ManualClock())
     report = EventReport(recorder)
     request = bind_request(pod("p"), "gpu-0")
@@ -39,7 +39,7 @@ async def test_a_pod_is_told_how_its_bind_goes(ending: str, said: tuple[str, str
 
 @pytest.mark.parametrize(("group", "named"), [("", "pod default/p"), ("g", "podgroup default/g for pod default/p")])
 async def test_a_victim_is_told_who_preempted_it(group: str, named: str) -> None:
-    api = ApiInMemory()
+    api = MemoryApi()
     recorder = Recorder(api, "tester", ManualClock())
     spec = pod("p").spec
     preemptor = replace(

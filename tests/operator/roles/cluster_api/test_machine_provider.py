@@ -2,6 +2,8 @@
 
 import pytest
 
+from dra_apiserver.patching import merged
+from dra_apiserver.served_kinds import custom_kind
 from dra_kube.errors import ApiError, UnclearError
 from dra_operating.cluster_api_rig import (
     BOOTSTRAP,
@@ -55,7 +57,7 @@ async def end(rig, name="n"):
 
 
 def force_away(rig):
-    rig.world.server.patch(CLAIM, {"metadata": {"finalizers": []}})
+    rig.world.server.edit(CLAIM, {"metadata": {"finalizers": []}})
     rig.world.server.delete(CLAIM)
 
 
@@ -76,7 +78,7 @@ async def test_clones_come_first_and_the_machine_is_no_member_of_its_pattern(rig
     machine, server, config = (rig.management.objects[f"{part}/n"] for part in PARTS)
     labels = {"team": "ml", "cluster.x-k8s.io/cluster-name": "gpu", "dra-scheduler.dev/workload-cluster": "our-cluster"}
 
-    assert rig.management.writes == [("POST", CONFIGS), ("POST", SERVERS), ("POST", MACHINES)]
+    assert rig.management.writes() == [("create", CONFIGS), ("create", SERVERS), ("create", MACHINES)]
     assert machine["spec"] == {
         "clusterName": "gpu",
         "version": "v1.30.0",
@@ -100,19 +102,19 @@ async def test_clones_come_first_and_the_machine_is_no_member_of_its_pattern(rig
 
 
 async def test_a_pattern_with_ready_bootstrap_data_has_one_clone(rig):
-    rig.management.patch(*in_pattern(bootstrap={"configRef": None, "dataSecretName": "data"}))
+    rig.management.edit(*in_pattern(bootstrap={"configRef": None, "dataSecretName": "data"}))
     async with rig.world.role():
         rig.world.claim()
         await rig.world.until(lambda: MACHINE in rig.management.objects)
 
     assert rig.management.objects[MACHINE]["spec"]["bootstrap"]["dataSecretName"] == "data"
-    assert rig.management.writes == [("POST", SERVERS), ("POST", MACHINES)]
+    assert rig.management.writes() == [("create", SERVERS), ("create", MACHINES)]
 
 
 @pytest.mark.parametrize(("own", "expected"), [("", "east-1"), ("1", "1"), ("east-1", "east-1"), ("east-2", "east-1")])
 async def test_the_failure_domain_is_the_zone_unless_the_pattern_has_another_word_for_it(rig, own, expected):
     rig.offer(*({"zone": zone, "machineDeployment": "big"} for zone in ("east-1", "east-2")))
-    rig.management.patch(*in_pattern(failureDomain=own))
+    rig.management.edit(*in_pattern(failureDomain=own))
     async with rig.world.role():
         await launch(rig)
 
@@ -120,7 +122,7 @@ async def test_the_failure_domain_is_the_zone_unless_the_pattern_has_another_wor
 
 
 async def test_a_cluster_without_a_control_plane_needs_the_second_hook_and_both_are_released(rig):
-    rig.management.patch(CLUSTER, {"spec": {"controlPlaneRef": None}})
+    rig.management.edit(CLUSTER, {"spec": {"controlPlaneRef": None}})
     async with rig.world.role():
         await launch(rig)
         assert {PRE_DRAIN, PRE_TERMINATE} <= rig.management.objects[MACHINE]["metadata"]["annotations"].keys()
@@ -150,12 +152,12 @@ async def test_the_whole_life_of_a_hundred_machines_costs_at_most_ten_requests_e
             rig.register(name)
             # As the role `nodeclaims` does. A node without this owner costs one write more.
             owner = {"kind": "NodeClaim", "uid": rig.world.get(f"{NODE_CLAIMS}/{name}")["metadata"]["uid"]}
-            rig.world.server.patch(f"{NODES}/{name}", {"metadata": {"ownerReferences": [{**owner, "name": name}]}})
+            rig.world.server.edit(f"{NODES}/{name}", {"metadata": {"ownerReferences": [{**owner, "name": name}]}})
         await rig.world.until(lambda: True)
         for name in names:
             await end(rig, name)
 
-    assert len(rig.management.writes) == 5 * len(names)
+    assert len(rig.management.writes()) == 5 * len(names)
     assert len(list(rig.requests())) <= 10 * len(names)
 
 
@@ -176,7 +178,7 @@ async def test_an_unusable_pattern_fails_the_launch_and_is_no_drift(rig, message
     path, change = UNUSABLE[message]
     async with rig.world.role():
         await launch(rig, "old")
-        rig.management.patch(path, change) if change else rig.management.remove(path)
+        rig.management.edit(path, change) if change else rig.management.remove(path)
         await rig.world.until(lambda: True)
         await launch(rig, status="False")
 
@@ -187,8 +189,9 @@ async def test_an_unusable_pattern_fails_the_launch_and_is_no_drift(rig, message
 
 async def test_a_pattern_that_the_watch_has_not_shown_yet_is_asked_for(rig):
     paths = (PATTERN, f"{SERVER_TEMPLATES}/big")
-    kept = {path: rig.management.remove(path) for path in paths}
-    rig.management.mute = {path.rpartition("/")[0] for path in paths}
+    kept = {path: rig.management.objects[path] for path in paths}
+    rig.management.remove(*paths)
+    rig.management.mute(*(path.rpartition("/")[0] for path in paths))
     async with rig.world.role():
         await rig.provider.list()
         for path, body in kept.items():
@@ -231,7 +234,7 @@ async def test_a_pending_machine_has_its_providers_own_reason(rig, status, reaso
     async with rig.world.role():
         rig.world.claim()
         await rig.world.until(lambda: MACHINE in rig.management.objects)
-        rig.management.patch(MACHINE, {"status": status})
+        rig.management.edit(MACHINE, {"status": status})
         await rig.world.until(lambda: True)
         machine = await rig.provider.get("n")
 
@@ -245,7 +248,7 @@ async def test_a_machine_that_its_provider_has_given_up_fails_at_once(rig):
     async with rig.world.role():
         rig.world.claim()
         await rig.world.until(lambda: MACHINE in rig.management.objects)
-        rig.management.patch(MACHINE, {"status": {"deprecated": {"v1beta1": failure}}})
+        rig.management.edit(MACHINE, {"status": {"deprecated": {"v1beta1": failure}}})
         await rig.world.until(lambda: said(rig)[0] == "False")
         # Without Cluster API's finalizer the Machine goes at once, and leaves its clones.
         await end(rig)
@@ -261,7 +264,7 @@ async def test_what_cannot_be_read_is_named_and_the_launch_waits_for_it(rig, bro
         await launch(rig, status="Unknown")
         assert said(rig)[1] == "ManagementClusterUnavailable"
         assert said(rig)[2] in rig.provider.problems()
-        assert rig.management.writes == []
+        assert rig.management.writes() == []
         rig.management.before = lambda *_: None
         await rig.world.until(lambda: said(rig)[0] == "True" and not rig.provider.problems())
 
@@ -285,14 +288,14 @@ async def test_a_changed_pattern_is_drift_until_the_change_is_taken_back(rig, me
     server.put(f"{SERVER_TEMPLATES}/same", {**server.objects[f"{SERVER_TEMPLATES}/big"], "metadata": {"name": "same"}})
     async with rig.world.role():
         await launch(rig)
-        server.patch(MACHINE, {"metadata": {"creationTimestamp": "2020-01-01T00:00:00Z"}})
-        server.patch(path, change)
+        server.edit(MACHINE, {"metadata": {"creationTimestamp": "2020-01-01T00:00:00Z"}})
+        server.edit(path, change)
         await rig.world.until(lambda: said(rig, "MachineDrifted")[0] == "True")
     assert message in said(rig, "MachineDrifted")[2]
-    rig.world.server.writes.clear()
+    rig.world.server.calls.clear()
     async with rig.world.role():
         await launch(rig, "new")
-        assert [one for one in rig.world.server.writes if one[1].startswith(f"{CLAIM}/")] == []
+        assert [one for one in rig.world.server.writes() if one[1].startswith(f"{CLAIM}/")] == []
         assert said(rig, "MachineDrifted", "new") == ("",)
         server.put(path, before)
         await rig.world.until(lambda: said(rig, "MachineDrifted") == ("",))
@@ -313,17 +316,29 @@ async def test_an_offering_that_names_another_pattern_is_drift(rig):
         (PATTERN, {"spec": {"template": {"metadata": {"labels": {"team": "other"}}}}}),
         (PATTERN, {"spec": {"rollout": {"after": "2999-01-01T00:00:00Z"}}}),
         (f"{SERVER_TEMPLATES}/big", {"spec": {"template": {"metadata": {"labels": {"rack": "8"}}}}}),
-        (
-            f"{SERVER_TEMPLATES}/big",
-            {"apiVersion": f"{INFRASTRUCTURE}/v1", "spec": {"template": {"spec": {"size": 9}}}},
-        ),
     ],
-    ids=["time-outs", "labels", "a later rollout", "labels of a template", "a converted template"],
+    ids=["time-outs", "labels", "a later rollout", "labels of a template"],
 )
 async def test_what_needs_no_new_machine_is_no_drift(rig, path, change):
     async with rig.world.role():
         await launch(rig)
-    rig.management.patch(path, change)
+    rig.management.edit(path, change)
+    async with rig.world.role():
+        rig.world.claim("later")
+        await rig.world.until(lambda: f"{MACHINES}/later" in rig.management.objects)
+
+    assert said(rig, "MachineDrifted") == ("",)
+
+
+async def test_a_template_that_is_converted_to_a_new_version_is_no_drift(rig):
+    async with rig.world.role():
+        await launch(rig)
+    for path, change in ((f"{SERVERS}/n", {}), (f"{SERVER_TEMPLATES}/big", {"template": {"spec": {"size": 9}}})):
+        old = rig.management.objects[path]
+        rig.management.server.serve(custom_kind(f"{INFRASTRUCTURE}/v1", old["kind"]))
+        rig.management.put(path.replace("v1beta1", "v1"), merged(old, {"spec": change}))
+    contract = {"labels": {"cluster.x-k8s.io/v1beta2": "v1"}}
+    rig.management.edit(f"{CRDS}/metalmachinetemplates.{INFRASTRUCTURE}", {"metadata": contract})
     async with rig.world.role():
         rig.world.claim("later")
         await rig.world.until(lambda: f"{MACHINES}/later" in rig.management.objects)
@@ -333,7 +348,7 @@ async def test_what_needs_no_new_machine_is_no_drift(rig, path, change):
 
 async def test_clones_of_a_pattern_that_has_changed_since_are_made_again(rig):
     await leave_clones(rig)
-    rig.management.patch(f"{SERVER_TEMPLATES}/big", {"spec": {"template": {"spec": {"size": "huge"}}}})
+    rig.management.edit(f"{SERVER_TEMPLATES}/big", {"spec": {"template": {"spec": {"size": "huge"}}}})
     async with rig.world.role():
         await rig.world.until(lambda: said(rig)[0] == "True")
 
@@ -352,14 +367,14 @@ async def test_clones_are_found_when_node_claim_and_pattern_are_gone(rig):
 @pytest.mark.parametrize("part", PARTS, ids=lambda path: path.rpartition("/")[2])
 async def test_one_object_of_a_stranger_under_the_name_is_never_touched(rig, part, is_seen):
     rig.management.is_working = False
-    rig.management.mute = set() if is_seen else {part}
+    rig.management.mute("" if is_seen else part)
     async with rig.world.role():
         await rig.provider.list()
         theirs = rig.management.put(f"{part}/n", {"metadata": {"name": "n"}, "spec": {}})
         await rig.world.until(lambda: True)
         await launch(rig, status="False")
         assert said(rig)[1] == "NameTaken"
-        assert bool(rig.management.writes) is not is_seen
+        assert bool(rig.management.writes()) is not is_seen
         await end(rig)
 
     assert [rig.management.objects.get(f"{one}/n") for one in PARTS] == [
@@ -372,14 +387,16 @@ async def test_clones_stay_that_a_strangers_machine_has_taken_over(rig, is_seen)
     await leave_clones(rig)
     claim_uid = rig.world.get(CLAIM)["metadata"]["uid"]
     rig.management.is_working = False
-    rig.management.mute = set() if is_seen else {MACHINES}
+    rig.management.mute("" if is_seen else MACHINES)
     rig.world.claim(group="example.com")
-    rig.world.server.patch(CLAIM, {"metadata": {"uid": claim_uid}})
+    rig.world.server.edit(CLAIM, {"metadata": {"uid": claim_uid}})
     reference = {"apiGroup": INFRASTRUCTURE, "kind": "MetalMachine", "name": "n"}
     async with rig.world.role():
         await rig.provider.list()
         rig.management.put(MACHINE, {"metadata": {"name": "n"}, "spec": {"infrastructureRef": reference}})
-        rig.management.patch(f"{CONFIGS}/n", {"metadata": {"ownerReferences": [{"kind": "Machine", "name": "other"}]}})
+        rig.management.edit(
+            f"{CONFIGS}/n", {"metadata": {"ownerReferences": [{"kind": "Machine", "name": "other", "uid": "other"}]}}
+        )
         await rig.world.until(lambda: True)
         await rig.provider.delete(ProviderMachine(name="n", claim_uid=claim_uid), is_drained=False)
 
@@ -390,9 +407,7 @@ async def test_a_machine_that_clusterctl_moves_keeps_its_node(rig):
     async with rig.world.role():
         await launch(rig)
         rig.register("n")
-        rig.management.patch(
-            MACHINE, {"metadata": {"annotations": {"clusterctl.cluster.x-k8s.io/delete-for-move": ""}}}
-        )
+        rig.management.edit(MACHINE, {"metadata": {"annotations": {"clusterctl.cluster.x-k8s.io/delete-for-move": ""}}})
         rig.delete_by_hand("n")
         await rig.world.until(lambda: True)
         for part in reversed(PARTS):
@@ -407,7 +422,7 @@ async def test_the_machines_of_others_cost_no_request(rig):
         await launch(rig)
         before = len(list(rig.requests()))
         rig.add_strangers("theirs")
-        rig.management.patch(PATTERN, {"status": {"replicas": 0}})
+        rig.management.edit(PATTERN, {"status": {"replicas": 0}})
         await rig.world.until(lambda: True)
 
     assert len(list(rig.requests())) == before

@@ -2,9 +2,10 @@
 
 import itertools
 
+from dra_apiserver.client import MemoryApi, writes_to
 from dra_kube.errors import ApiError, UnclearError
 from dra_operating.loop import settle
-from dra_operating.machines import LEASES, NODES, Machines, Server, writes_to
+from dra_operating.machines import LEASES, NODES, Machines
 from dra_operator.roles.kwok.heartbeats import SLOTS, Heartbeats
 from dra_operator.roles.kwok.writer import KwokWriter
 
@@ -15,16 +16,16 @@ def nodes(count: int) -> list[str]:
     return [f"n{number}" for number in range(count)]
 
 
-async def renewed(server: Server, heartbeats: Heartbeats) -> set[str]:
+async def renewed(server: MemoryApi, heartbeats: Heartbeats) -> set[str]:
     """The nodes whose Leases one tick renews."""
-    begun = len(server.writes)
+    begun = len(server.writes())
     await heartbeats.tick()
-    patched = itertools.islice(server.writes, begun, None)
-    return {path.rpartition("/")[2] for method, path in patched if method == "PATCH"}
+    patched = itertools.islice(server.writes(), begun, None)
+    return {path.rpartition("/")[2] for verb, path in patched if verb == "patch"}
 
 
 async def test_a_new_node_is_alive_at_the_next_tick() -> None:
-    server = Server()
+    server = MemoryApi()
     heartbeats = Heartbeats(KwokWriter(server))
     heartbeats.add("n", "uid-of-n")
     await heartbeats.tick()
@@ -35,7 +36,7 @@ async def test_a_new_node_is_alive_at_the_next_tick() -> None:
 
 
 async def test_renewals_are_spread_over_the_wheel() -> None:
-    server = Server()
+    server = MemoryApi()
     heartbeats = Heartbeats(KwokWriter(server))
     for name in nodes(MANY):
         heartbeats.add(name, "uid")
@@ -47,7 +48,7 @@ async def test_renewals_are_spread_over_the_wheel() -> None:
 
 
 async def test_a_renewal_that_failed_is_tried_again_at_the_next_tick() -> None:
-    server = Server()
+    server = MemoryApi()
     server.before = writes_to("PATCH", UnclearError("patch", 500))
     heartbeats = Heartbeats(KwokWriter(server))
     heartbeats.add("n", "uid")
@@ -58,7 +59,7 @@ async def test_a_renewal_that_failed_is_tried_again_at_the_next_tick() -> None:
 
 
 async def test_a_node_that_is_gone_is_not_renewed() -> None:
-    server = Server()
+    server = MemoryApi()
     heartbeats = Heartbeats(KwokWriter(server))
     heartbeats.add("n", "uid")
     heartbeats.drop("n")
@@ -68,7 +69,7 @@ async def test_a_node_that_is_gone_is_not_renewed() -> None:
 
 
 async def test_a_node_that_dies_while_its_lease_is_renewed_gets_none_again() -> None:
-    server = Server()
+    server = MemoryApi()
     heartbeats = Heartbeats(KwokWriter(server))
     heartbeats.add("n", "uid")
 
@@ -80,7 +81,7 @@ async def test_a_node_that_dies_while_its_lease_is_renewed_gets_none_again() -> 
     server.before = dies
     await heartbeats.tick()
 
-    assert server.writes == [("PATCH", f"{LEASES}/n")]
+    assert server.writes() == [("patch", f"{LEASES}/n")]
 
 
 async def test_a_kubelet_that_is_dead_says_nothing_and_ends_no_pod() -> None:
@@ -93,4 +94,4 @@ async def test_a_kubelet_that_is_dead_says_nothing_and_ends_no_pod() -> None:
         await settle()
 
     assert machines.server.names(LEASES) == []
-    assert machines.server.writes[-1] == ("POST", NODES)
+    assert machines.server.writes()[-1] == ("create", NODES)

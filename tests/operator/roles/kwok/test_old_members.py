@@ -45,7 +45,7 @@ def test_the_index_counts_machines():
         "topology.kubernetes.io/zone": "a",
         "karpenter.sh/capacity-type": "reserved",
     }
-    claim = read(world.server.patch(CLAIM, {"metadata": {"labels": labels}}))
+    claim = read(world.server.edit(CLAIM, {"metadata": {"labels": labels}}))
     cache.put(claim)
     with pytest.warns(DeprecationWarning, match="machines_in_use of NodeIndex"):
         assert NodeIndex(cache).machines_in_use() == machines_in_use([claim], []) != machines_in_use([], [])

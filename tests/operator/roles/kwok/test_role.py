@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from dra_kube.api import Json
+from dra_apiserver.client import Disturbance, nth_write, writes_to
 from dra_kube.errors import ApiError, ConflictError, UnclearError
 from dra_operating.machines import (
     LEASES,
@@ -15,10 +15,7 @@ from dra_operating.machines import (
     PODS,
     SLICES,
     TYPES,
-    Fault,
     Machines,
-    nth_write,
-    writes_to,
 )
 from dra_operator.roles.kwok.provider import FakeProvider
 
@@ -38,7 +35,7 @@ def is_gone(machines: Machines) -> bool:
     return finalizers == ["karpenter.sh/termination"]
 
 
-def on_first_question(path: str, happens: Callable[[], None]) -> Fault:
+def on_first_question(path: str, happens: Callable[[], None]) -> Disturbance:
     """Something happens just before the server answers a question for the first time."""
     left = [happens]
 
@@ -75,12 +72,12 @@ async def test_labels_come_before_the_launch_and_the_launch_before_the_node() ->
     async with machines.role():
         await machines.until(lambda: is_up(machines))
 
-    assert [one for one in machines.server.writes if "lease" not in one[1]] == [
-        ("PATCH", CLAIM),
-        ("PATCH", f"{CLAIM}/status"),
-        ("POST", NODES),
-        ("POST", SLICES),
-        ("POST", SLICES),
+    assert [one for one in machines.server.writes() if "lease" not in one[1]] == [
+        ("patch", CLAIM),
+        ("patch", f"{CLAIM}/status"),
+        ("create", NODES),
+        ("create", SLICES),
+        ("create", SLICES),
     ]
 
 
@@ -180,7 +177,7 @@ async def test_a_node_claim_that_was_never_launched_holds_nothing_up() -> None:
         machines.server.delete(CLAIM)
         await machines.until(lambda: True)
 
-    assert machines.server.writes == []
+    assert machines.server.writes() == []
 
 
 async def test_a_node_claim_without_capacity_says_so_and_goes() -> None:
@@ -253,7 +250,7 @@ async def test_others_node_claims_nodes_and_pods_are_left_alone() -> None:
     async with machines.role():
         await machines.until(lambda: True)
 
-    assert machines.server.writes == []
+    assert machines.server.writes() == []
 
 
 async def test_a_node_that_comes_up_after_its_node_claim_has_gone_is_removed() -> None:
@@ -265,7 +262,7 @@ async def test_a_node_that_comes_up_after_its_node_claim_has_gone_is_removed() -
         late = machines.get(NODE)
         machines.end_claim()
         await machines.until(lambda: is_gone(machines))
-        machines.server.patch(CLAIM, {"metadata": {"finalizers": []}})
+        machines.server.edit(CLAIM, {"metadata": {"finalizers": []}})
         machines.server.delete(CLAIM)
         machines.server.put(NODE, late)
         await machines.until(lambda: not machines.get(NODE))
@@ -278,12 +275,9 @@ async def test_a_new_node_claim_of_an_old_name_is_launched_once_the_old_node_is_
     async with machines.role():
         await machines.until(lambda: machines.get(NODE))
     machines.claim()
-    gone: list[Json] = []
-    seen, machines.server.removed = machines.server.removed, gone.append
     async with machines.role(), asyncio.timeout(FakeProvider.list_seconds / 2):
-        await machines.until(lambda: gone)
-        for one in gone:
-            seen(one)
+        with machines.behind("Node"):
+            await machines.until(lambda: not machines.get(NODE))
         await machines.until(lambda: machines.get(NODE))
 
     assert list(machines.get(NODE)["metadata"]["annotations"].values()) == [machines.get(CLAIM)["metadata"]["uid"]]
@@ -333,7 +327,7 @@ async def test_a_pod_that_is_deleted_goes_even_if_that_fails_once(error: ApiErro
     machines.server.before = writes_to("DELETE .*/pods/", error)
     async with machines.role():
         await machines.until(lambda: machines.get(POD).get("status", {}).get("phase") == "Running")
-        machines.server.patch(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        machines.server.edit(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
         await machines.until(lambda: not machines.get(POD))
 
 
@@ -342,11 +336,11 @@ async def test_containers_with_devices_are_reported_as_stopped_before_their_pod_
     machines.instance_type()
     machines.claim()
     machines.pod()
-    machines.server.patch(POD, {"spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "gpu"}]}})
-    machines.server.patch(POD, {"metadata": {"finalizers": ["example.com/keep"]}})
+    machines.server.edit(POD, {"spec": {"resourceClaims": [{"name": "gpu", "resourceClaimName": "gpu"}]}})
+    machines.server.edit(POD, {"metadata": {"finalizers": ["example.com/keep"]}})
     async with machines.role():
         await machines.until(lambda: machines.get(POD).get("status", {}).get("phase") == "Running")
-        machines.server.patch(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        machines.server.edit(POD, {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
         await machines.until(lambda: "running" not in machines.get(POD)["status"]["containerStatuses"][0]["state"])
 
 
@@ -370,7 +364,7 @@ async def test_each_driver_of_a_machine_has_a_pool_of_its_own() -> None:
     async with machines.role():
         await machines.until(machines.slices)
         assert [name for name, _, _, _ in machines.slices()] == ["n-fpga.example.com-0"]
-        machines.server.patch(CLAIM, {"metadata": {"annotations": {UNPUBLISHED: ""}}})
+        machines.server.edit(CLAIM, {"metadata": {"annotations": {UNPUBLISHED: ""}}})
         await machines.until(lambda: len(machines.slices()) == 2)
 
 
@@ -413,7 +407,7 @@ async def test_a_replica_that_does_not_lead_writes_nothing_until_it_does() -> No
         machines.leadership.step_back()
         machines.claim()
         await machines.until(lambda: True)
-        assert machines.server.writes == []
+        assert machines.server.writes() == []
         machines.leadership.take()
         await machines.until(machines.slices)
 
@@ -427,7 +421,7 @@ async def test_no_node_claim_is_refused_for_a_type_that_has_not_been_seen(types:
         with machines.behind("InstanceType"):
             machines.instance_type(count=130)
             machines.claim()
-            await machines.until(lambda: ("GET", TYPES) in machines.server.requests)
+            await machines.until(lambda: ("get", TYPES) in machines.server.asked())
         await machines.until(lambda: is_up(machines))
 
     assert machines.notices.told == []
@@ -450,10 +444,10 @@ async def test_slices_stay_while_the_server_has_a_node_that_has_not_been_seen() 
     async with machines.role():
         await machines.until(lambda: is_up(machines))
     before = [machines.get(f"{SLICES}/{name}")["metadata"]["uid"] for name in machines.server.names(SLICES)]
-    machines.server.requests.clear()
+    machines.server.calls.clear()
     with machines.behind("Node"):
         async with machines.role():
-            await machines.until(lambda: ("GET", NODE) in machines.server.requests)
+            await machines.until(lambda: ("get", NODE) in machines.server.asked())
 
     assert [machines.get(f"{SLICES}/{name}")["metadata"]["uid"] for name in machines.server.names(SLICES)] == before
 
@@ -467,7 +461,7 @@ async def test_a_machine_goes_with_the_pods_that_have_not_been_seen_yet() -> Non
         with machines.behind("Pod"):
             machines.pod()
             machines.end_claim()
-            await machines.until(lambda: ("GET", PODS_OF_NODE) in machines.server.requests)
+            await machines.until(lambda: ("get", PODS_OF_NODE) in machines.server.asked())
             assert machines.get(NODE)
         await machines.until(lambda: is_gone(machines))
 

@@ -7,12 +7,12 @@ from contextlib import asynccontextmanager
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi
 from dra_cases.fleet import BORN, Fleet, pod
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
-from dra_operating.requests import RequestsInMemory
+from dra_operating.watching import show
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import BY_KIND
@@ -24,14 +24,14 @@ from dra_scheduling.disruption import DecisionRecord
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
-from dra_scheduling.wire import KubernetesObject, key_of, read, write, write_value
+from dra_scheduling.wire import KubernetesObject, read, write
 
 SECONDS = 60.0
 LATER: Json = {"taints": [{"key": "example.com/new", "effect": "NoSchedule"}]}
 RECORD = DecisionRecord(reason="Empty", message="no pod needs it", since=BORN, node_claims=("claim-a",))
 
 
-class Town(RequestsInMemory):
+class Town(MemoryApi):
     """A server with the nodes of a fleet, and the role that looks after their NodeClaims there."""
 
     def __init__(self, after: str = "1m") -> None:
@@ -39,24 +39,11 @@ class Town(RequestsInMemory):
         self.fleet = Fleet(disruption={"consolidateAfter": after})
         self.cache = Cache()
         self._role: NodeClaimsRole | None = None
-
-    def learn(self, answer: Json) -> None:
-        """What is written comes back by the watch."""
-
-    async def request(
-        self, method: str, path: str, body: Json | None = None, *, content_type: str = "", accept: str = ""
-    ) -> Json:
-        answer = await super().request(method, path, body, content_type=content_type)
-        if method == "PATCH":
-            self._tell(read(self.objects[path.removesuffix("/status")]))
-        return answer
+        self.server.store.listeners.append(lambda change: show(change, self.cache, self._role))
 
     def see(self, value: KubernetesObject) -> None:
         """Let the server have an object, and everybody see it."""
-        path = BY_KIND[type(value)].object_path(key_of(value))
-        before = self.objects.get(path, {"metadata": {"resourceVersion": "0"}})
-        metadata = replace(value.metadata, resource_version=str(int(before["metadata"]["resourceVersion"]) + 1))
-        self._tell(read(self.put(path, {**write(value), "metadata": write_value(metadata)})))
+        self.server.put(write(value))
 
     def open(self) -> None:
         """Let the server have everything that is in the fleet, with the marks of NodeClaims that are looked after."""
@@ -70,18 +57,12 @@ class Town(RequestsInMemory):
         for state in self.fleet.cluster.nodes.values():
             self.see(state.node)
 
-    def remove(self, value: KubernetesObject) -> None:
-        """Let an object be gone."""
-        self.cache.drop(type(value), key_of(value), value.metadata.uid)
-        if self._role is not None:
-            self._role.removed(value)
-
     @asynccontextmanager
     async def process(self) -> AsyncIterator[None]:
         """A process of the role, that knows what the server has."""
         settings = Settings.from_environment({"DRA_ROLES": "nodeclaims"})
         leadership = Leadership(Role.NODECLAIMS, lambda _: role.leadership_changed(), lambda: 0.0)
-        recorder = Recorder(ApiInMemory(), "tester", ManualClock())
+        recorder = Recorder(MemoryApi(), "tester", ManualClock())
         role = NodeClaimsRole(settings, api=self, cache=self.cache, recorder=recorder, leadership=leadership)
         self._role = role
         for kind in BY_KIND:
@@ -113,18 +94,13 @@ class Town(RequestsInMemory):
 
     async def writes_of_a_restart(self, claim: str) -> int:
         """How often a process writes that finds one NodeClaim changed, which it looks at after all others."""
-        before = len(self.calls)
+        before = len(self.writes())
         async with self.process():
             for node in self.cache.of_kind(Node):
                 self.see(node)
             self.change(claim, **{DISRUPTION: RECORD.text})
             await self.until(lambda: "DisruptionReason" in self.said(claim))
-        return len(self.calls) - before
-
-    def _tell(self, value: KubernetesObject) -> None:
-        self.cache.put(value)
-        if self._role is not None:
-            self._role.changed(value)
+        return len(self.writes()) - before
 
     async def until(self, question: Callable[[], bool]) -> None:
         """Wait until something is so, and nothing is under way any more."""
@@ -155,7 +131,7 @@ async def test_a_change_of_the_pool_is_drift_at_once_and_its_return_none(town: T
 async def test_a_type_that_is_gone_is_drift(town: Town) -> None:
     (kind,) = (one for one in town.fleet.cluster.inventory.instance_types.values() if one.name == "cpu-8")
     async with town.process():
-        town.remove(kind)
+        town.server.remove(write(kind))
         await town.until(lambda: town.said().get("Drifted") == "InstanceTypeNotFound")
         town.see(kind)
         await town.until(lambda: "Drifted" not in town.said())

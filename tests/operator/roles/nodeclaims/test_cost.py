@@ -7,13 +7,13 @@ from contextlib import asynccontextmanager
 from types import FrameType
 from typing import TypeVar
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import devices, pool, resource_slice
 from dra_kube.api import Json
 from dra_kube.resources import Kind
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
-from dra_operating.requests import RequestsInMemory
+from dra_operating.watching import show
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
@@ -22,7 +22,7 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.wire import KubernetesObject, read
+from dra_scheduling.wire import KubernetesObject
 
 T = TypeVar("T", bound=Value)
 SECONDS = 60.0
@@ -54,37 +54,25 @@ class CountingCache(Cache):
         return super().values(kind)
 
 
-class Hall(RequestsInMemory):
+class Hall(MemoryApi):
     """A server with registered nodes of NodeClaims, each with one of the two slices of its pool, and the role."""
 
     def __init__(self, objects: Iterable[Json]) -> None:
         super().__init__()
         self.cache = CountingCache()
-        self.asked: list[str] = []
         self._leadership = Leadership(Role.NODECLAIMS, lambda _: self.role.leadership_changed(), lambda: 0.0)
         self.role = NodeClaimsRole(
             Settings.from_environment({"DRA_ROLES": "nodeclaims"}),
             api=self,
             cache=self.cache,
-            recorder=Recorder(ApiInMemory(), "tester", ManualClock()),
+            recorder=Recorder(MemoryApi(), "tester", ManualClock()),
             leadership=self._leadership,
         )
+        self.server.store.listeners.append(lambda change: show(change, self.cache, self.role))
         for body in objects:
-            self.see(read(self.put(f"{PATHS[body['kind']]}/{body['metadata']['name']}", body)))
+            self.server.put(body)
             if body["kind"] == "Node":
                 self.see(piece(body["metadata"]["name"], 0))
-
-    def learn(self, answer: Json) -> None:
-        """What is written comes back by the watch."""
-
-    async def request(
-        self, method: str, path: str, body: Json | None = None, *, content_type: str = "", accept: str = ""
-    ) -> Json:
-        self.asked.append(path)
-        answer = await super().request(method, path, body, content_type=content_type)
-        if method == "PATCH":
-            self.see(read(self.objects[path.removesuffix("/status")]))
-        return answer
 
     def see(self, value: KubernetesObject) -> None:
         """Let the role see an object."""
@@ -190,11 +178,11 @@ async def test_hearing_of_a_slice_takes_as_many_calls_among_many_node_claims_as_
 async def test_the_slice_that_opens_a_node_has_nothing_asked_or_looked_at_that_is_not_its_own() -> None:
     hall = Hall(await told(MANY))
     async with hall.at_work():
-        assert hall.asked == []
+        assert hall.calls == []
         hall.cache.looks = 0
         hall.see(piece("1", 1))
         await hall.until_initialized("True", ["1"])
 
-        assert set(hall.asked) == {"/api/v1/nodes/1", "/apis/karpenter.sh/v1/nodeclaims/1/status"}
+        assert {path for _, path, _ in hall.calls} == {"/api/v1/nodes/1", "/apis/karpenter.sh/v1/nodeclaims/1/status"}
         # Its NodeClaim and its node, each time that one of them has changed.
         assert hall.cache.looks < MANY / 4

@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.shorthand import Json, merged
 from dra_builders.worlds import manifests
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
-from dra_operating.requests import RequestsInMemory
+from dra_operating.watching import show
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import BY_KIND
@@ -26,7 +26,6 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
-from dra_scheduling.wire import key_of, read
 
 CASES = yaml.safe_load(Path(__file__).with_name("foreign_claims.yaml").read_text())["cases"]
 CLASS = {"nodeClassRef": {"group": "karpenter.kwok.sh", "kind": "KWOKNodeClass", "name": "default"}}
@@ -38,48 +37,28 @@ SECONDS = 60.0
 FINISHED = ("Initialized", "True", "ServedByDRA")
 
 
-class Server(RequestsInMemory):
+class Server(MemoryApi):
     """A server whose changes reach the cache and the role at once."""
 
     def __init__(self) -> None:
         super().__init__()
         self.cache = Cache()
         self.role: NodeClaimsRole | None = None
-
-    async def request(
-        self, method: str, path: str, body: Json | None = None, *, content_type: str = "", accept: str = ""
-    ) -> Json:
-        if method == "DELETE":
-            self.remove(path)
-            return {}
-        answer = await super().request(method, path, body, content_type=content_type)
-        if method == "PATCH":
-            self._tell(answer)
-        return answer
+        self.server.store.listeners.append(lambda change: show(change, self.cache, self.role))
 
     def apply(self, world: Json) -> None:
         """Let the server have the objects of a world."""
         claims = {name: _foreign(said) for name, said in world.get("nodeclaims", {}).items()}
         pools = {name: {**said, "spec": {"template": {"spec": CLASS}}} for name, said in world.get("pools", {}).items()}
         for raw in manifests({**world, "nodeclaims": claims, "pools": pools}):
-            value = read(raw)
-            path = BY_KIND[type(value)].object_path(key_of(value))
-            version = int(self.objects.get(path, {"metadata": {}})["metadata"].get("resourceVersion", 0)) + 1
-            self._tell(self.put(path, merged(raw, {"metadata": {"resourceVersion": str(version)}})))
-
-    def remove(self, path: str) -> None:
-        """Let an object be gone."""
-        value = read(self.objects.pop(path))
-        self.cache.drop(type(value), key_of(value), value.metadata.uid)
-        if self.role is not None:
-            self.role.removed(value)
+            self.server.put(raw)
 
     @asynccontextmanager
     async def process(self, mode: str) -> AsyncIterator[None]:
         """A process of the role, that knows what the server has."""
         settings = Settings.from_environment({"DRA_ROLES": "nodeclaims", "DRA_NODECLAIMS": mode})
         leadership = Leadership(Role.NODECLAIMS, lambda _: role.leadership_changed(), lambda: 0.0)
-        recorder = Recorder(ApiInMemory(), "tester", ManualClock())
+        recorder = Recorder(MemoryApi(), "tester", ManualClock())
         self.role = role = NodeClaimsRole(
             settings, api=self, cache=self.cache, recorder=recorder, leadership=leadership
         )
@@ -115,12 +94,6 @@ class Server(RequestsInMemory):
             for row in ("launch", "registration", "device")
             if (count := status.get(f"{row}Failures"))
         }
-
-    def _tell(self, raw: Json) -> None:
-        value = read(raw)
-        self.cache.put(value)
-        if self.role is not None:
-            self.role.changed(value)
 
 
 def _foreign(said: Json) -> Json:
@@ -166,7 +139,7 @@ class PruningServer(Server):
 
     async def request(self, method: str, path: str, body: Json | None = None, **how: str) -> Json:
         if body and "launchFailures" in body.get("status", {}):
-            self.calls.append(("PRUNED", path))
+            self.calls.append(("pruned", path, body))
             return self.objects[path.removesuffix("/status")]
         return await super().request(method, path, body, **how)
 
@@ -180,4 +153,4 @@ async def test_a_failure_that_the_server_prunes_is_given_up() -> None:
         while server.role._gone:  # noqa: ASYNC110, SLF001  nothing else tells that it is over
             await asyncio.sleep(0.01)
 
-    assert [method for method, _ in server.calls].count("PRUNED") == 2
+    assert server.verbs().count("pruned") == 2

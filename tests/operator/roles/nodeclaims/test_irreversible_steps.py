@@ -2,10 +2,10 @@
 
 import pytest
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import node
 from dra_kube.api import Json
-from dra_operating.requests import RequestsInMemory
-from dra_operator.api_resources import INSTANCE_TYPES, NODES
+from dra_operator.api_resources import INSTANCE_TYPES, NODES, SLICES
 from dra_operator.roles.nodeclaims.stepping import is_cache_current, is_irreversible
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness
@@ -16,8 +16,6 @@ from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimS
 from dra_scheduling.nodeclaims import ChangeStatus, ChangeType, Delete, Release, Step, Wait
 
 PROVIDER = "test://n"
-PODS_OF_NODE = "/api/v1/pods?fieldSelector=spec.nodeName%3Dn"
-SLICES_OF_NODE = "/apis/resource.k8s.io/v1/resourceslices?fieldSelector=spec.nodeName%3Dn"
 SPEC: Json = {"driver": "d", "pool": {"name": "n", "generation": 1, "resourceSliceCount": 1}, "nodeName": "n"}
 
 
@@ -58,40 +56,39 @@ def test_what_a_claim_says_already_is_no_step() -> None:
     assert not is_irreversible(claim(Condition(type="Initialized", status="False")), says("Initialized", "False"))
 
 
-def listed(name: str, **rest: object) -> list[Json]:
-    return [{"metadata": {"name": name, "namespace": "", "uid": "u", "resourceVersion": "1"}, **rest}]
-
-
-TYPE = listed("t", spec={"offerings": [], "capacity": {}})
-POD = listed("p", spec={"nodeName": "n", "containers": []})
-NODE = listed("n", spec={"providerID": PROVIDER})
+TYPE = f"{INSTANCE_TYPES.path}/t", {"offerings": [], "capacity": {}}
+POD = "/api/v1/namespaces/default/pods/p", {"nodeName": "n", "containers": []}
+NODE = f"{NODES.path}/n", {"providerID": PROVIDER}
+SLICE = f"{SLICES.path}/s", SPEC
 
 
 @pytest.mark.parametrize(
     ("path", "unseen", "value", "is_seen"),
     [
-        (INSTANCE_TYPES.path, TYPE, claim(), False),
-        (SLICES_OF_NODE, listed("s", spec=SPEC), claim(), False),
-        (PODS_OF_NODE, POD, claim(), True),
-        (PODS_OF_NODE, POD, claim(deleted="2026-01-01T00:00:00Z"), False),
-        (INSTANCE_TYPES.path, TYPE, claim(deleted="2026-01-01T00:00:00Z"), True),
-        (NODES.path, NODE, claim(node_name=""), False),
-        (NODES.path, NODE, claim(node_name="", deleted="2026-01-01T00:00:00Z"), False),
-        (NODES.path, NODE, claim(node_name="", provider="test://other"), True),
-        (NODES.path, NODE, claim(node_name="", provider=""), True),
+        (*TYPE, claim(), False),
+        (*SLICE, claim(), False),
+        (*POD, claim(), True),
+        (*POD, claim(deleted="2026-01-01T00:00:00Z"), False),
+        (*TYPE, claim(deleted="2026-01-01T00:00:00Z"), True),
+        (*NODE, claim(node_name=""), False),
+        (*NODE, claim(node_name="", deleted="2026-01-01T00:00:00Z"), False),
+        (*NODE, claim(node_name="", provider="test://other"), True),
+        (*NODE, claim(node_name="", provider=""), True),
     ],
 )
 async def test_all_is_to_be_seen_that_belongs_to_the_claim(
-    path: str, unseen: list[Json], value: NodeClaim, *, is_seen: bool
+    path: str, unseen: Json, value: NodeClaim, *, is_seen: bool
 ) -> None:
-    freshness = Freshness(RequestsInMemory(lists={path: unseen}), Cache())
+    server = MemoryApi()
+    server.put(path, {"spec": unseen})
+    freshness = Freshness(server, Cache())
     nodes = (node("n"),) if value.status.node_name else ()
 
     assert await is_cache_current(freshness, value, nodes) is is_seen
 
 
 async def test_a_node_that_the_server_has_is_not_gone_before_that_is_seen() -> None:
-    server = RequestsInMemory()
+    server = MemoryApi()
     server.put(f"{NODES.path}/n", {"metadata": {"name": "n"}, "spec": {"providerID": PROVIDER}})
 
     assert not await is_cache_current(Freshness(server, Cache()), claim(), ())

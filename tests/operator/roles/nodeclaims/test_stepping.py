@@ -2,11 +2,11 @@
 
 import pytest
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, ThrottledError
 from dra_operating.clock import ManualClock
-from dra_operating.requests import RequestsInMemory
 from dra_operator.api.events import EventMessage, Recorder
 from dra_operator.roles.nodeclaims.stepping import RECHECK_SECONDS, Stepper
 from dra_operator.roles.nodeclaims.writer import StepWriter
@@ -14,7 +14,7 @@ from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClassRef
 from dra_scheduling.nodeclaims import ChangeNode, Delete, Evict, Wait
 from dra_scheduling.nodeclaims.conditions_and_steps import Notice as ToTell
-from dra_scheduling.wire import write
+from dra_scheduling.wire import read_as, write
 
 CLAIM = "/apis/karpenter.sh/v1/nodeclaims/c1"
 NODE = "/api/v1/nodes/n1"
@@ -35,14 +35,17 @@ class Desk:
     """A stepper, the server that it writes to, and what it tells."""
 
     def __init__(self) -> None:
-        self.server = RequestsInMemory()
+        self.server = MemoryApi()
+        self.refusals: dict[str, ApiError] = {}
+        self.server.before = lambda _, path: self.refusals.get(path)
         self.recorder = Telling()
         clock = ManualClock()
         self.stepper = Stepper(StepWriter(self.server, clock), self.recorder, clock)
         reference = NodeClassRef("dra-scheduler.dev", "InstanceType", "default")
         spec = NodeClaimSpec(node_class_ref=reference, requirements=())
-        self.claim = NodeClaim(metadata=ObjectMeta(name="c1", uid="uid-c1", resource_version="1"), spec=spec)
-        self.server.put(CLAIM, write(self.claim))
+        self.claim = read_as(
+            NodeClaim, self.server.put(CLAIM, write(NodeClaim(metadata=ObjectMeta(name="c1"), spec=spec)))
+        )
 
 
 @pytest.fixture
@@ -55,7 +58,7 @@ def a_pod(desk: Desk, name: str, error: ApiError | None = None) -> None:
     body: Json = {"metadata": {"name": name, "uid": pod(name).metadata.uid}}
     desk.server.put(path, body)
     if error is not None:
-        desk.server.refusals[f"{path}/eviction"] = error
+        desk.refusals[f"{path}/eviction"] = error
 
 
 async def test_waiting_writes_nothing_and_tells_once(desk: Desk) -> None:
@@ -71,18 +74,18 @@ async def test_a_time_that_has_passed_is_no_time_to_wait_for(desk: Desk) -> None
 
 
 async def test_a_deletion_is_told_when_it_has_happened(desk: Desk) -> None:
-    desk.server.refusals[CLAIM] = ApiError("delete", 500)
+    desk.refusals[CLAIM] = ApiError("delete", 500)
     with pytest.raises(ApiError):
         await desk.stepper.take(desk.claim, Delete(notices=(REASON,)), None)
     assert desk.recorder.told == []
-    desk.server.refusals.clear()
+    desk.refusals.clear()
 
     assert await desk.stepper.take(desk.claim, Delete(notices=(REASON,)), None) == RECHECK_SECONDS
     assert desk.recorder.told == [("NodeClaim", "Why", "because")]
 
 
 async def test_what_the_server_refuses_for_good_is_told_once(desk: Desk) -> None:
-    desk.server.refusals[NODE] = ApiError("patch", 422, reason="Invalid", message="taints[1]: Duplicate value")
+    desk.refusals[NODE] = ApiError("patch", 422, reason="Invalid", message="taints[1]: Duplicate value")
     for _ in range(2):
         with pytest.raises(ApiError):
             await desk.stepper.take(desk.claim, ChangeNode(name="n1", uid="uid-n1"), None)

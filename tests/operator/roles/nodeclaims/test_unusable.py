@@ -5,12 +5,11 @@ from typing import Any
 
 import pytest
 
+from dra_apiserver.client import MemoryApi
 from dra_kube.api import Json
 from dra_kube.resources import Kind
-from dra_operating.api import ApiInMemory
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
-from dra_operating.requests import RequestsInMemory
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS
@@ -45,12 +44,12 @@ BROKEN: Mapping[str, tuple[Kind, Json, str, str]] = {
 }
 
 
-class Office(RequestsInMemory):
+class Office(MemoryApi):
     """The role, what it is told of, and the server that it writes to."""
 
     def __init__(self) -> None:
         super().__init__()
-        cache, recorder = Cache(), Recorder(ApiInMemory(), "tester", ManualClock())
+        cache, recorder = Cache(), Recorder(MemoryApi(), "tester", ManualClock())
         self.leadership = Leadership(Role.NODECLAIMS, lambda _: self.role.leadership_changed(), lambda: 0.0)
         settings = Settings.from_environment({"DRA_ROLES": "nodeclaims"})
         self.role = NodeClaimsRole(settings, api=self, cache=cache, recorder=recorder, leadership=self.leadership)
@@ -89,9 +88,9 @@ async def test_an_object_that_cannot_be_read_says_so_with_the_path(name: str) ->
         status, message = office.said(path)[condition]
 
         assert (status, message.startswith(where), HUGE in message) == ("False", True, True)
-        writes = len(office.calls)
+        writes = len(office.writes())
         await office.show(kind, path)
-        assert len(office.calls) == writes
+        assert len(office.writes()) == writes
 
 
 async def test_an_object_that_can_be_read_again_says_so() -> None:
@@ -111,7 +110,7 @@ async def test_objects_of_others_are_left_alone() -> None:
         kind, spec, _, _ = BROKEN["a request"]
         path = await office.see(kind, {**spec, "nodeClassRef": OTHER})
 
-        assert (office.said(path), office.calls) == ({}, [])
+        assert (office.said(path), office.writes()) == ({}, [])
 
 
 async def test_who_takes_over_says_what_was_seen_before() -> None:

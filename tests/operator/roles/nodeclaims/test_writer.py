@@ -1,11 +1,11 @@
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi, undisturbed
 from dra_builders.values import pod, quantities
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.clock import ManualClock
-from dra_operating.requests import RequestsInMemory
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
@@ -33,26 +33,27 @@ REGISTRATION = ChangeNode(
 
 
 @pytest.fixture
-def server() -> RequestsInMemory:
-    return RequestsInMemory()
+def server() -> MemoryApi:
+    return MemoryApi()
 
 
-def node(server: RequestsInMemory, **metadata: object) -> None:
+def node(server: MemoryApi, **metadata: object) -> None:
     taints = [TAINT, {"key": GONE.key, "value": "x", "effect": GONE.effect}]
-    server.put(NODE, {"metadata": {"name": "n1", **metadata}, "spec": {"providerID": "p", "taints": taints}})
+    server.put(
+        NODE, {"metadata": {"name": "n1", "uid": "uid-n1", **metadata}, "spec": {"providerID": "p", "taints": taints}}
+    )
 
 
-def claim(server: RequestsInMemory) -> NodeClaim:
+def claim(server: MemoryApi) -> NodeClaim:
     reference = NodeClassRef("dra-scheduler.dev", "InstanceType", "default")
     value = NodeClaim(
         metadata=ObjectMeta(name="c1", uid="uid-c1", resource_version="1", finalizers=("other",)),
         spec=NodeClaimSpec(node_class_ref=reference, requirements=()),
     )
-    server.put(CLAIM, write(value))
-    return value
+    return read_as(NodeClaim, server.put(CLAIM, write(value)))
 
 
-async def test_a_node_keeps_what_others_have_put_on_it(server: RequestsInMemory) -> None:
+async def test_a_node_keeps_what_others_have_put_on_it(server: MemoryApi) -> None:
     node(server, labels={"theirs": "x"}, ownerReferences=[{"uid": "u", "name": "o"}])
 
     assert await StepWriter(server, ManualClock()).change_node(REGISTRATION)
@@ -62,23 +63,23 @@ async def test_a_node_keeps_what_others_have_put_on_it(server: RequestsInMemory)
     assert [one["uid"] for one in after["metadata"]["ownerReferences"]] == ["u", "uid-c1"]
 
 
-async def test_a_node_that_has_it_all_is_not_written(server: RequestsInMemory) -> None:
+async def test_a_node_that_has_it_all_is_not_written(server: MemoryApi) -> None:
     node(server)
     await StepWriter(server, ManualClock()).change_node(REGISTRATION)
-    before = len(server.calls)
+    before = len(server.writes())
 
     assert not await StepWriter(server, ManualClock()).change_node(REGISTRATION)
-    assert len(server.calls) == before
+    assert len(server.writes()) == before
 
 
-async def test_another_node_of_that_name_is_left_alone(server: RequestsInMemory) -> None:
+async def test_another_node_of_that_name_is_left_alone(server: MemoryApi) -> None:
     node(server, uid="another")
 
     assert not await StepWriter(server, ManualClock()).change_node(REGISTRATION)
-    assert server.calls == []
+    assert server.writes() == []
 
 
-async def test_conditions_are_written_whole_and_under_their_version(server: RequestsInMemory) -> None:
+async def test_conditions_are_written_whole_and_under_their_version(server: MemoryApi) -> None:
     value = claim(server)
     said = Condition(type="Initialized", reason="R", last_transition_time="2026-01-01T00:00:00Z")
     time = "2026-01-01T00:00:01Z"
@@ -94,7 +95,7 @@ async def test_conditions_are_written_whole_and_under_their_version(server: Requ
 
 @pytest.mark.parametrize(("is_held", "expected"), [(True, ["other", "karpenter.sh/termination"]), (False, ["other"])])
 async def test_of_the_finalizers_only_ours_comes_and_goes(
-    server: RequestsInMemory,
+    server: MemoryApi,
     is_held: bool,  # noqa: FBT001
     expected: list[str],
 ) -> None:
@@ -103,24 +104,25 @@ async def test_of_the_finalizers_only_ours_comes_and_goes(
     assert server.objects[CLAIM]["metadata"]["finalizers"] == expected
 
 
-async def test_a_claim_that_is_gone_need_not_be_deleted(server: RequestsInMemory) -> None:
+async def test_a_claim_that_is_gone_need_not_be_deleted(server: MemoryApi) -> None:
     value = claim(server)
     await StepWriter(server, ManualClock()).delete(value)
+    server.remove(CLAIM)
     await StepWriter(server, ManualClock()).delete(value)
 
-    assert server.objects == {}
+    assert server.verbs() == ["delete", "delete"]
 
 
-async def test_a_claim_that_has_changed_meanwhile_is_not_deleted(server: RequestsInMemory) -> None:
+async def test_a_claim_that_has_changed_meanwhile_is_not_deleted(server: MemoryApi) -> None:
     value = claim(server)
-    server.put(CLAIM, {**write(value), "metadata": {"name": "c1", "uid": "uid-c1", "resourceVersion": "2"}})
+    server.edit(CLAIM, {"metadata": {"labels": {"a": "b"}}})
 
     with pytest.raises(ConflictError):
         await StepWriter(server, ManualClock()).delete(value)
     assert CLAIM in server.objects
 
 
-async def test_a_pause_that_is_over_is_taken_out(server: RequestsInMemory) -> None:
+async def test_a_pause_that_is_over_is_taken_out(server: MemoryApi) -> None:
     path = "/apis/dra-scheduler.dev/v1alpha1/instancetypes/t"
     rests = {"registrationFailures": 1, "registrationRetryAfter": "2026-01-01T00:00:00Z"}
     status = {"deviceFailures": 2, "retryAfter": "2026-01-01T00:00:00Z", **rests}
@@ -139,7 +141,7 @@ async def test_a_pause_that_is_over_is_taken_out(server: RequestsInMemory) -> No
     assert server.objects[path]["status"] == {"deviceFailures": 0, "registrationFailures": 0}
 
 
-async def test_a_pool_no_longer_shows_what_it_has_no_more(server: RequestsInMemory) -> None:
+async def test_a_pool_no_longer_shows_what_it_has_no_more(server: MemoryApi) -> None:
     path = "/apis/karpenter.sh/v1/nodepools/general"
     template = {"spec": {"nodeClassRef": {"group": "g", "kind": "k", "name": "n"}, "requirements": []}}
     meta = {"name": "general"}
@@ -155,12 +157,10 @@ async def test_a_pool_no_longer_shows_what_it_has_no_more(server: RequestsInMemo
 
 
 @pytest.mark.parametrize("error", [ThrottledError("evict", 429), UnclearError("evict", 500)], ids=["budget", "budgets"])
-async def test_a_pod_that_may_not_go_is_asked_again_after_a_growing_pause(
-    server: RequestsInMemory, error: ApiError
-) -> None:
+async def test_a_pod_that_may_not_go_is_asked_again_after_a_growing_pause(server: MemoryApi, error: ApiError) -> None:
     clock = ManualClock()
     server.put(POD, {"metadata": {"name": "p", "uid": pod("p").metadata.uid}})
-    server.refusals[f"{POD}/eviction"] = error
+    server.before = lambda *_: error
     writer = StepWriter(server, clock)
 
     def until(found: Blocked | None) -> float:
@@ -168,16 +168,16 @@ async def test_a_pod_that_may_not_go_is_asked_again_after_a_growing_pause(
 
     assert until(await writer.evict(pod("p"))) == 1.0
     assert until(await writer.evict(pod("p"))) == 1.0
-    assert len(server.calls) == 1
+    assert len(server.writes()) == 1
     clock.advance(1.0)
     assert until(await writer.evict(pod("p"))) == 3.0
     clock.advance(2.0)
-    del server.refusals[f"{POD}/eviction"]
+    server.before = undisturbed
     assert await writer.evict(pod("p")) is None
     assert server.objects == {}
 
 
-async def test_a_pod_of_the_same_name_is_neither_evicted_nor_deleted(server: RequestsInMemory) -> None:
+async def test_a_pod_of_the_same_name_is_neither_evicted_nor_deleted(server: MemoryApi) -> None:
     server.put(POD, {"metadata": {"name": "p", "uid": "another"}})
 
     assert await StepWriter(server, ManualClock()).evict(pod("p")) is None
@@ -185,7 +185,7 @@ async def test_a_pod_of_the_same_name_is_neither_evicted_nor_deleted(server: Req
     assert POD in server.objects
 
 
-async def test_a_label_that_the_cloud_has_set_meanwhile_stays(server: RequestsInMemory) -> None:
+async def test_a_label_that_the_cloud_has_set_meanwhile_stays(server: MemoryApi) -> None:
     node(server, labels={"zone": "theirs"})
     step = ChangeNode(name="n1", uid="uid-n1", default_labels={"zone": "ours", "type": "ours"})
 

@@ -4,10 +4,9 @@ import asyncio
 
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi
 from dra_builders import manifests
-from dra_builders.shorthand import merged
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.roles.podgroups.role import PodGroupsRole
@@ -22,16 +21,15 @@ from dra_scheduling.wire import read, write
 STORED = PodGroupSpec(min_member=2, queue="moved-by-hand", priority_class_name="train", preemption_delay="1m")
 
 
-class PatchedApi(ApiInMemory):
+class PatchedApi(MemoryApi):
     """Serves no workload kind, and signals the first patch."""
 
     def __init__(self) -> None:
         super().__init__()
         self.patched = asyncio.Event()
 
-    async def patch(self, path: str, body: Json) -> Json:
+    def learn(self, answer: Json) -> None:
         self.patched.set()
-        return merged(self.objects[path], await super().patch(path, body))
 
 
 async def test_an_owner_that_flaps_costs_one_patch_and_only_of_our_own_fields() -> None:

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from dra_builders.shorthand import merged
-from dra_operating.api import ApiInMemory
+from dra_apiserver.client import MemoryApi
+from dra_apiserver.served_kinds import custom_kind
 from dra_operator.api.leases import Leadership
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Role, Settings
@@ -33,41 +33,32 @@ def pod(name, **annotations):
     return read({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"schedulerName": "dra-scheduler"}})
 
 
-class Stage(ApiInMemory):
-    """The server, the role and a scheduler. The watch of workloads shows only what is put into `events`."""
+class Stage(MemoryApi):
+    """The server, the role and a scheduler. The watch of workloads shows nothing until it is let speak."""
 
     def __init__(self):
         super().__init__()
-        self.events, self.asked, self.told = asyncio.Queue(), asyncio.Queue(), []
+        self.asked, self.told = asyncio.Queue(), []
         self.cache, self.cluster, self.written = Cache(), Cluster(grouping=Grouping.WATCHED), asyncio.Queue()
         leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
         leadership.take()
         self.role = PodGroupsRole(Settings(), api=self, cache=self.cache, tell=self.told.append, leadership=leadership)
+        self.server.serve(custom_kind("kubeflow.org/v1", "PaddleJob"))
         self.put(WORKLOAD, workload(2))
+        self.mute(COLLECTION)
+        self.before = self._note_question
+        self.server.store.listeners.append(self._show_group)
 
-    async def get(self, path):
-        if path.startswith(COLLECTION):
-            return {"metadata": {"resourceVersion": "1"}, "items": [workload(2)]}
+    def _note_question(self, method, path):
         if path == WORKLOAD:
             self.asked.put_nowait(self.objects[path]["metadata"]["generation"])
-        return await super().get(path)
 
-    async def watch(self, path, version, accept=""):
-        while True:
-            yield {"type": "MODIFIED", "object": await self.events.get()}
-
-    async def create(self, path, body):
-        return self.store(body)
-
-    async def patch(self, path, body):
-        return self.store(merged(self.objects[path], body))
-
-    def store(self, body):
-        group = read(self.put(GROUP, body))
-        self.cache.put(group)
-        self.show(group)
-        self.written.put_nowait(group)
-        return body
+    def _show_group(self, change):
+        if change.kind.kind == "PodGroup":
+            group = read(change.after)
+            self.cache.put(group)
+            self.show(group)
+            self.written.put_nowait(group)
 
     def show(self, value):
         self.role.changed(value)
@@ -105,14 +96,14 @@ async def test_pods_that_return_after_an_edit_wait_for_a_late_watch(stage):
     await stage.asked.get()
     assert stage.minimum(new) == "PodGroupNotCreated"
 
-    stage.events.put_nowait(workload(4))
+    stage.mute()
     await stage.written.get()
     assert stage.minimum(new) == 4
 
 
 async def test_a_group_of_an_earlier_release_is_not_trusted_once_its_pods_are_gone(stage):
     metadata = {"name": "pg-w-u", "namespace": "n", "labels": MANAGED_BY, "ownerReferences": [OWNER]}
-    stage.store({"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": metadata, "spec": {}})
+    stage.put(GROUP, {"metadata": metadata, "spec": {}})
     for _ in ("by the earlier release", "by the role"):
         await stage.written.get()
 

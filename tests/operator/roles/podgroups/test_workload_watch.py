@@ -3,37 +3,38 @@
 import asyncio
 from collections.abc import AsyncIterator
 
+from dra_apiserver.client import Fault, MemoryApi
+from dra_apiserver.served_kinds import custom_kind
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import running
 from dra_operator.roles.podgroups.workload_watch import WorkloadWatch
-from dra_operator.watch.freshness import PAGE
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 
 (MPI,) = (one for one in WATCHED_OWNERS if one.kind == "MPIJob")
-LIST = f"/apis/kubeflow.org/v1/mpijobs?limit={PAGE}"
+OLDER = custom_kind("kubeflow.org/v1", "MPIJob")
 
 
 def workload(name: str) -> Json:
     return {"metadata": {"name": name, "namespace": "n", "resourceVersion": "9"}}
 
 
-class ExpiringApi(ApiInMemory):
+class ExpiringApi(MemoryApi):
     """Each watch reports two changes and expires; by then the CRD is gone."""
 
     async def watch(self, path: str, version: str, *, accept: str = "") -> AsyncIterator[Json]:
         yield {"type": "ADDED", "object": workload("c") | {"spec": "unreadable"}}
         yield {"type": "DELETED", "object": workload("a")}
-        self.objects.clear()
+        self.server.withdraw("mpijobs")
         yield {"type": "ERROR", "object": {"code": 410}}
 
 
 async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
     api, grouper, seen = ExpiringApi(), PodGrouper(frozenset()), asyncio.Queue[str]()
-    api.put(LIST, {"metadata": {"continue": "more"}, "items": [workload("a")]})
-    api.put(f"{LIST}&continue=more", {"metadata": {}, "items": [workload("b")]})
+    api.server.serve(OLDER)
+    for name in "ab":
+        api.put(OLDER.path("n", name), workload(name))
 
     def note(_: object) -> None:
         seen.put_nowait("".join(one.key.name for one in grouper.workloads(MPI)))
@@ -45,7 +46,7 @@ async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
     assert states == ["a", "ab", "abc", "bc", "c", ""]
 
 
-class MuteApi(ApiInMemory):
+class MuteApi(MemoryApi):
     """Watches end without an event, and from the first one on two lists fail."""
 
     async def watch(self, path: str, version: str, *, accept: str = "") -> AsyncIterator[Json]:
@@ -57,7 +58,7 @@ class MuteApi(ApiInMemory):
 
 async def test_a_mute_watch_whose_lists_fail_is_a_problem_until_one_works() -> None:
     api = MuteApi()
-    api.put(LIST, {"metadata": {}, "items": []})
+    api.server.serve(OLDER)
     watch = WorkloadWatch(api, MPI, PodGrouper(frozenset()), lambda _: None)
 
     async def until(*, has_problem: bool) -> str:

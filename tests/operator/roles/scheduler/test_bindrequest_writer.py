@@ -1,9 +1,9 @@
 import msgspec
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.objects import at, bind_request, raw
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
@@ -18,7 +18,7 @@ PATH = f"{COLLECTION}/p"
 
 class World:
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.cache = Cache()
         self.may_write = True
         self.told: list[str] = []
@@ -115,7 +115,7 @@ async def test_a_failed_bind_request_that_changed_meanwhile_is_read_again(world:
 
 async def test_a_bind_request_that_is_gone_by_now_is_written_anew(world: World) -> None:
     world.there_is(bind_request(pod("p"), phase=FAILED))
-    del world.api.objects[PATH]
+    world.api.remove(PATH)
 
     await world.decide()
 
@@ -159,7 +159,7 @@ async def test_a_refusal_is_told_to_the_pod_and_the_decision_does_not_hold(world
 
 
 async def test_an_object_of_that_name_that_cannot_be_read_is_named(world: World) -> None:
-    world.api.objects[PATH] = {"metadata": {"name": "p", "namespace": "default", "uid": "x"}, "spec": {"podName": 7}}
+    world.api.put(PATH, {"metadata": {"name": "p", "namespace": "default", "uid": "x"}, "spec": {"podName": 7}})
 
     await world.decide()
 

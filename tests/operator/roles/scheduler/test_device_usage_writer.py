@@ -4,23 +4,11 @@ import random
 
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import run_briefly
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.device_usage_writer import PATH, DeviceUsageWriter
-
-
-class WholeObjectApi(ApiInMemory):
-    """For a kind without a status subresource."""
-
-    async def replace(self, path, body):
-        try:
-            await super().replace(path, body)
-        finally:
-            if self.objects[path]["metadata"]["resourceVersion"] != body["metadata"]["resourceVersion"]:
-                self.objects[path]["status"] = body["status"]
-        return self.objects[path]
 
 
 class Replica:
@@ -48,7 +36,7 @@ def metric():
 
 @pytest.fixture
 def replicas():
-    api = WholeObjectApi()
+    api = MemoryApi()
     both = Replica(api), Replica(api)
     yield api, *both
     for one in both:
@@ -102,7 +90,8 @@ async def test_a_deleted_record_starts_again_where_it_ended(replicas):
     api, replica, _ = replicas
     await replica.sample(1000, 1)
     await replica.sample(1100, 1)
-    until = api.objects.pop(PATH)["status"]["until"]
+    until = api.objects[PATH]["status"]["until"]
+    api.remove(PATH)
 
     await replica.sample(1110, 1)
 
@@ -110,7 +99,7 @@ async def test_a_deleted_record_starts_again_where_it_ended(replicas):
 
 
 async def test_without_the_crd_only_the_metric_counts():
-    replica = Replica(api := ApiInMemory(), is_served=False)
+    replica = Replica(api := MemoryApi(), is_served=False)
     for now in (1000, 1010, 1020):
         await replica.sample(now, 2)
 

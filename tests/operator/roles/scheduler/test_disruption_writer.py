@@ -1,15 +1,14 @@
 """The scheduler's thread and the writer take nodes away together, over a server in memory that fails now and then."""
 
-import copy
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi, nth_write
+from dra_apiserver.object_store import StoredChange
 from dra_cases.fleet import BORN, Fleet
-from dra_kube.api import Json
-from dra_kube.errors import ConflictError, MissingError, UnclearError
-from dra_operating.api import ApiInMemory
+from dra_kube.errors import UnclearError
 from dra_operating.clock import ManualClock
 from dra_operator.api.events import EventMessage, EventType, Recorder
 from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
@@ -35,68 +34,20 @@ WATCHED = 20.0
 """So long somebody has been looking already."""
 
 
-class Server:
-    """NodeClaims and nodes by path; every change is seen by the cluster at once."""
+class Server(MemoryApi):
+    """NodeClaims and nodes; every change of them is seen by the cluster at once."""
 
     def __init__(self, fleet: Fleet) -> None:
-        self.fleet = fleet
-        self.objects: dict[str, Json] = {}
-        self.lists: dict[str, Json] = {}
-        self.writes: list[str] = []
-        self.fails_at = -1
-        self.fails_late = False
-        self._version = 0
-        for claim in tuple(fleet.cluster.inventory.claims.values()):
-            self.put(f"{NODE_CLAIMS.path}/{claim.name}", write(claim))
-        for state in tuple(fleet.cluster.nodes.values()):
-            self.put(f"{NODES.path}/{state.node.name}", write(state.node))
+        super().__init__()
+        self._cluster = fleet.cluster
+        self.server.store.listeners.append(self._show)
+        for value in (*fleet.cluster.inventory.claims.values(), *(one.node for one in fleet.cluster.nodes.values())):
+            self.server.put(write(value))
 
-    def put(self, path: str, body: Json) -> Json:
-        self._version += 1
-        metadata = {**body["metadata"], "resourceVersion": str(self._version)}
-        self.objects[path] = {**copy.deepcopy(body), "metadata": {"uid": f"uid-of-{path}", **metadata}}
-        self.learn(self.objects[path])
-        return self.objects[path]
-
-    def learn(self, answer: Json) -> None:
-        self.fleet.cluster.apply(read(answer))
-
-    async def request(
-        self, method: str, path: str, body: Json | None = None, *, content_type: str = "", accept: str = ""
-    ) -> Json:
-        if method == "GET":
-            found = self.lists.get(path) or self.objects.get(path)
-            if found is None:
-                raise MissingError("get", 404)
-            return copy.deepcopy(found)
-        number = len(self.writes)
-        self.writes.append(f"{method} {path.rpartition('/')[2]}")
-        if number == self.fails_at and not self.fails_late:
-            raise UnclearError("write", 0)
-        answer = self._write(method, path, body or {})
-        if number == self.fails_at:
-            raise UnclearError("write", 0)
-        return answer
-
-    def _write(self, method: str, path: str, body: Json) -> Json:
-        if method == "POST":
-            place = f"{path}/{body['metadata']['name']}"
-            if place in self.objects:
-                raise ConflictError("create", 409)
-            return self.put(place, body)
-        found = self.objects[path]
-        guard = body["preconditions"] if method == "DELETE" else body["metadata"]
-        if any(guard[name] != found["metadata"][name] for name in ("uid", "resourceVersion")):
-            raise ConflictError("write", 409)
-        if method == "DELETE":
-            del self.objects[path]
-            value = read(found)
-            self.fleet.cluster.remove(type(value), key_of(value))
-            return {}
-        notes = {**(found["metadata"].get("annotations") or {}), **guard.get("annotations", {})}
-        kept = {key: text for key, text in notes.items() if text is not None}
-        spec = {**found.get("spec", {}), **body.get("spec", {})}
-        return self.put(path, {**found, "spec": spec, "metadata": {**found["metadata"], "annotations": kept}})
+    def _show(self, change: StoredChange) -> None:
+        value = read(change.object)
+        if isinstance(value, Node | NodeClaim):
+            self._cluster.apply(value) if change.after else self._cluster.remove(type(value), key_of(value))
 
 
 def disruptor_of(fleet: Fleet) -> Disruptor:
@@ -107,7 +58,7 @@ class Listener(Recorder):
     """Keeps what is told."""
 
     def __init__(self) -> None:
-        super().__init__(ApiInMemory(), "tester", ManualClock())
+        super().__init__(MemoryApi(), "tester", ManualClock())
         self.told: list[tuple[str, str, str]] = []
         self.severities: list[EventType] = []
 
@@ -154,13 +105,13 @@ class World:
         Where it restarts it does after every write.
         """
         for _ in range(seconds):
-            before = len(self.server.writes)
+            before = len(self.server.writes())
             self.now += 1.0
             await self.writer.write(self.steps())
             if comes_up:
                 self.bring_up()
             self.move()
-            if restarts and len(self.server.writes) > before:
+            if restarts and len(self.server.writes()) > before:
                 self.restart()
 
     def move(self) -> None:
@@ -198,7 +149,7 @@ def world() -> World:
 async def test_a_node_is_replaced_and_deleted_and_people_are_told(world: World) -> None:
     await world.pass_time(10)
 
-    assert [write.split()[0] for write in world.server.writes] == ["POST", "PATCH", "PATCH", "DELETE"]
+    assert world.server.verbs() == ["create", "patch", "patch", "delete"]
     assert "claim-a" not in world.claims()
     assert len(world.claims()) == 1
     assert [(name, reason) for name, reason, _ in world.recorder.told if name == "claim-a"] == [
@@ -209,12 +160,11 @@ async def test_a_node_is_replaced_and_deleted_and_people_are_told(world: World) 
 
 
 async def test_no_node_goes_while_the_server_has_pods_on_it_that_have_not_been_seen(world: World) -> None:
-    unseen = {"metadata": {"name": "late", "namespace": "default", "uid": "u", "resourceVersion": "1"}, "spec": {}}
-    path = f"{PODS.path}?fieldSelector=spec.nodeName%3Da"
-    world.server.lists[path] = {"items": [unseen]}
+    path = PODS.object_path(ObjectKey("default", "late"))
+    world.server.put(path, {"spec": {"nodeName": "a"}})
     await world.pass_time(10)
     assert "claim-a" in world.claims()
-    world.server.lists.clear()
+    world.server.remove(path)
     await world.pass_time(10)
 
     assert "claim-a" not in world.claims()
@@ -261,7 +211,7 @@ async def test_a_write_whose_end_is_unknown_makes_no_second_node(
     is_late: bool,  # noqa: FBT001
     restarts: bool,  # noqa: FBT001
 ) -> None:
-    world.server.fails_at, world.server.fails_late = number, is_late
+    setattr(world.server, "after" if is_late else "before", nth_write(number, UnclearError("write", 0)))
 
     await world.pass_time(60, restarts=restarts)
 
@@ -289,7 +239,7 @@ async def test_a_replica_that_does_not_lead_takes_nothing_away(world: World) -> 
     world.is_leading = False
     await world.pass_time(5)
 
-    assert world.server.writes == []
+    assert world.server.writes() == []
     assert list(world.fleet.cluster.inventory.claims) == ["claim-a"]
 
 
@@ -310,7 +260,7 @@ async def test_a_deletion_that_something_was_written_before_is_thought_over(worl
 async def test_whoever_has_only_just_begun_to_look_does_not_know_whether_a_node_is_quiet(world: World) -> None:
     world.restart()
     await world.pass_time(15)
-    assert world.server.writes == []
+    assert world.server.writes() == []
 
     await world.pass_time(20)
     assert "claim-a" not in world.claims()
@@ -357,7 +307,7 @@ async def test_people_are_told_once_why_a_node_stays(world: World) -> None:
     sentence = "Node stays: it has the annotation karpenter.sh/do-not-disrupt"
     assert world.recorder.told == [("claim-a", "Unconsolidatable", sentence)]
     assert world.recorder.severities == [EventType.NORMAL]
-    assert world.server.writes == []
+    assert world.server.writes() == []
 
 
 async def test_nobody_is_told_why_a_node_stays_while_another_one_goes(world: World) -> None:

@@ -7,9 +7,9 @@ from copy import deepcopy
 
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders import manifests
 from dra_kube.errors import UnclearError, error_of
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import running, settle
 from dra_operator.roles.scheduler.fraction_template_writer import FractionTemplateWriter
 from dra_operator.settings import Settings
@@ -48,7 +48,7 @@ class Site:
     """A server, a watch that follows it, and a clock that the test moves."""
 
     def __init__(self):
-        self.api, self.cache, self.events, self.is_leading = ApiInMemory(), Cache(), [], True
+        self.api, self.cache, self.events, self.is_leading = MemoryApi(), Cache(), [], True
         self.process, self.now = AsyncExitStack(), 0.0
 
     async def restart(self):
@@ -63,7 +63,10 @@ class Site:
 
     def put(self, *bodies):
         for body in bodies:
-            self.api.put(body["metadata"]["name"], body)
+            self.api.server.put(body)
+
+    def remove(self, *names):
+        self.api.remove(*(one for one in self.api.objects if one.rpartition("/")[2] in names))
 
     async def after(self, seconds=0):
         """The paths of the templates."""
@@ -71,7 +74,7 @@ class Site:
             self.watch()
             await settle()
             self.now += bool(seconds)
-        return sorted(name for name in self.api.objects if name.startswith("/"))
+        return sorted(name for name in self.api.objects if "/resourceclaimtemplates/" in name)
 
     def watch(self):
         values = [read(one) for one in self.api.objects.values()]
@@ -100,11 +103,11 @@ async def test_a_template_lives_in_each_namespace_while_a_pod_there_names_it(sit
     site.put(pod("one"), pod("two"), pod("three", "b"))
     assert await site.after() == [path("a"), path("b")]
 
-    del site.api.objects["one"]
+    site.remove("one")
     site.put(pod("three", "b", status={"phase": "Succeeded"}))
     assert await site.after(LONG) == [path("a")]
 
-    del site.api.objects["two"]
+    site.remove("two")
     assert await site.after(LONG) == []
     assert site.api.verbs() == ["create", "create", "delete", "delete"]
 
@@ -112,7 +115,7 @@ async def test_a_template_lives_in_each_namespace_while_a_pod_there_names_it(sit
 async def test_the_pod_that_replaces_the_last_one_finds_the_template(site):
     site.put(pod("one"))
     await site.after()
-    del site.api.objects["one"]
+    site.remove("one")
     await site.after()
 
     site.put(pod("two"))
@@ -138,18 +141,18 @@ async def test_no_template_is_made_that_would_serve_none_of_our_pods(site, body)
 async def test_a_template_that_another_schedulers_pod_names_stays(site):
     site.put(pod("ours"), pod("theirs", schedulerName="other"))
     await site.after()
-    del site.api.objects["ours"]
+    site.remove("ours")
     assert await site.after(LONG) == [path("a")]
 
 
 async def test_the_template_comes_with_the_devices_and_is_replaced_only_for_another_size(site):
-    del site.api.objects["80gi"]
+    site.remove("80gi")
     site.put(pod("one"))
     assert await site.after(LONG) == []
 
     site.put(gpus("80Gi"))
     assert await site.after(LONG) == [path("a")]
-    del site.api.objects["80gi"]
+    site.remove("80gi")
     await site.after(LONG)
     assert site.api.verbs() == ["create"]
 
@@ -174,8 +177,7 @@ async def test_a_template_of_somebody_else_is_neither_replaced_nor_deleted(site,
 
     site.put(pod("one", namespace) if how != "copied" else pod("two", namespace), gpus("24Gi"))
     await site.after(LONG)
-    for name in ("one", "two"):
-        site.api.objects.pop(name, None)
+    site.remove("one", "two")
 
     assert await site.after(LONG) == [path(namespace)]
     assert site.api.objects[path(namespace)] == stored
@@ -187,7 +189,7 @@ async def test_writes_that_fail_are_repeated(site, is_applied):
         site.api.faults.append(Fault(verb=verb, path="", error=UnclearError(verb, 500), is_applied=is_applied))
     site.put(pod("one"))
     assert await site.after(LONG) == [path("a")]
-    del site.api.objects["one"]
+    site.remove("one")
     assert (await site.after(LONG), site.api.faults) == ([], [])
 
 
@@ -206,7 +208,7 @@ async def test_a_new_leader_does_what_was_left_undone_and_a_standby_nothing(site
     site.put(pod("one"), pod("two", "b"))
     await site.after()
     site.is_leading = False
-    del site.api.objects["one"]
+    site.remove("one")
     site.put(pod("three", "c"))
     await site.restart()
     assert await site.after(LONG) == [path("a"), path("b")]

@@ -5,11 +5,11 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_binding.world import special
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import running, settle
 from dra_operating.objects import at
 from dra_operator.api_resources import BIND_REQUESTS
@@ -32,19 +32,20 @@ NOT_IN_KAI = frozenset(
 )
 
 
-class Server(ApiInMemory):
+class Server(MemoryApi):
     """Takes its time for a creation, refuses some names, and prunes some fields."""
 
     refused = ""
     pruned: frozenset[str] = frozenset()
 
-    async def create(self, path: str, body: Json) -> Json:
-        await asyncio.sleep(0)
-        if body["metadata"]["name"] == self.refused:
-            raise ApiError("create", 403)
-        for part in ("metadata", "spec"):
-            body[part] = {name: value for name, value in body[part].items() if name not in self.pruned}
-        return await super().create(path, body)
+    async def request(self, method: str, path: str, body: Json | None = None, **headers: str) -> Json:
+        if method == "POST" and body:
+            await asyncio.sleep(0)
+            if body["metadata"]["name"] == self.refused:
+                raise ApiError("create", 403)
+            for part in ("metadata", "spec"):
+                body[part] = {name: value for name, value in body[part].items() if name not in self.pruned}
+        return await super().request(method, path, body, **headers)
 
 
 class World:

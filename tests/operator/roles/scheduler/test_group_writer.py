@@ -2,8 +2,8 @@
 
 import asyncio
 
+from dra_apiserver.client import MemoryApi
 from dra_kube.api import Json
-from dra_operating.api import ApiInMemory
 from dra_operator.api_resources import BY_KIND
 from dra_operator.roles.scheduler.group_writer import GroupWriter
 from dra_operator.watch.cache import Cache
@@ -17,8 +17,8 @@ from dra_scheduling.model.podgroups import GroupResources, PodGroup
 async def test_a_write_that_hangs_does_not_hold_up_other_groups() -> None:
     written = asyncio.Queue[str]()
 
-    class SlowApi(ApiInMemory):
-        async def replace(self, path: str, body: Json) -> Json:
+    class SlowApi(MemoryApi):
+        async def request(self, method: str, path: str, body: Json) -> Json:
             if "huge" in path:
                 await asyncio.Event().wait()
             written.put_nowait(body["metadata"]["name"])

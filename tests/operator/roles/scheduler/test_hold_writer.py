@@ -1,7 +1,7 @@
 """The HoldSets follow the book of the leader, whatever becomes of single writes."""
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import run_briefly, running
 from dra_operator.roles.scheduler.hold_writer import HoldWriter
 from dra_operator.watch.cache import Cache
@@ -14,7 +14,7 @@ FIRST, SECOND = (Hold(kind=COOLDOWN, id=name, node="n", until=30.0) for name in 
 
 class Replica:
     def __init__(self, *, is_leading=True):
-        self.api, self.cache, self.cluster = ApiInMemory(), Cache(), Cluster()
+        self.api, self.cache, self.cluster = MemoryApi(), Cache(), Cluster()
         self.writer = HoldWriter(self.api, self.cache, may_write=lambda: is_leading)
         self.cluster.stored_holds.set_writing(is_writing=True)
 

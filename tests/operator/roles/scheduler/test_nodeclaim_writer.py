@@ -1,10 +1,9 @@
 import msgspec
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import ApiError, ThrottledError, UnclearError
-from dra_operating.api import Fault
 from dra_operating.objects import at
-from dra_operating.server import ServerInMemory
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import NODE_CLAIMS, PODS
 from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
@@ -24,7 +23,7 @@ class World:
     """A server, and orders for it as plans make them."""
 
     def __init__(self) -> None:
-        self.server = ServerInMemory()
+        self.server = MemoryApi()
         self.cache = Cache()
         self.may_write = True
         self.told: list[str] = []
@@ -84,7 +83,8 @@ async def test_nothing_is_made_for_pods_that_only_the_cache_has(world: World, ch
     order = world.order("a")
     pod = order.nominated[0].pod
     path = PODS.object_path(pod.key)
-    raw = world.server.objects.pop(path)
+    raw = world.server.objects[path]
+    world.server.remove(path)
     now = {
         "made anew": {"metadata": raw["metadata"] | {"uid": "another"}},
         "being deleted": {"metadata": raw["metadata"] | {"deletionTimestamp": "2026-01-01T00:00:00Z"}},
@@ -100,7 +100,7 @@ async def test_nothing_is_made_for_pods_that_only_the_cache_has(world: World, ch
 
 async def test_one_pod_that_is_left_is_enough(world: World) -> None:
     order = world.order("a", "b")
-    del world.server.objects[PODS.object_path(order.nominated[0].pod.key)]
+    world.server.remove(PODS.object_path(order.nominated[0].pod.key))
 
     await world.writer.write(order)
 
@@ -150,7 +150,7 @@ async def test_a_node_claim_whose_machine_is_chosen_meanwhile_is_not_extended(wo
 async def test_a_node_claim_that_is_gone_is_not_extended(world: World) -> None:
     claim = world.see(world.order("a").claim)
     order = world.order("b")
-    del world.server.objects[path_of(claim)]
+    world.server.remove(path_of(claim))
 
     await world.writer.write(order)
 
@@ -232,7 +232,7 @@ async def test_a_node_claim_that_is_too_many_is_deleted_as_it_was_seen(world: Wo
 
     await world.writer.take_back(double)
 
-    assert path_of(double) not in world.server.objects
+    assert world.server.objects[path_of(double)]["metadata"]["deletionTimestamp"]
 
 
 @pytest.mark.parametrize("change", ["touched", "not leading"])
@@ -244,4 +244,4 @@ async def test_a_node_claim_that_may_not_be_too_many_any_more_stays(world: World
 
     await world.writer.take_back(double)
 
-    assert path_of(double) in world.server.objects
+    assert "deletionTimestamp" not in world.server.objects[path_of(double)]["metadata"]

@@ -1,13 +1,13 @@
 import msgspec
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import ConflictError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
-from dra_operating.objects import at, raw
+from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
 from dra_operator.roles.scheduler.pod_status import PodStatusWriter
 from dra_operator.watch.cache import Cache
@@ -15,6 +15,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.model.pods import PodStatus as Status
 from dra_scheduling.state.assignments import Nominated
+from dra_scheduling.wire import read
 
 PATH = "/api/v1/namespaces/default/pods/p"
 
@@ -27,7 +28,7 @@ def nominated(node_claim: str) -> Nominated:
 
 class World:
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.clock = ManualClock()
         self.cache = Cache()
         self.recorder = Recorder(self.api, "tester", self.clock)
@@ -35,8 +36,7 @@ class World:
         self.show(pod("p"))
 
     def show(self, value: Pod) -> None:
-        self.api.put(PATH, raw(value))
-        self.cache.put(at(value, 1))
+        self.cache.put(read(self.api.put(PATH, raw(value))))
 
     async def decide(self, outcome: Nominated) -> None:
         self.status.decided(outcome)

@@ -3,8 +3,8 @@ import time
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import node, pod
-from dra_operating.api import ApiInMemory
 from dra_operating.loop import run_briefly
 from dra_operating.objects import bind_request
 from dra_operator.api.binder_ports import KubePods
@@ -18,7 +18,7 @@ from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.model.bindrequests import FAILED, ExtendedResourceClaimAllocation
 from dra_scheduling.state.assignments import Assignment
-from dra_scheduling.wire import KubernetesObject
+from dra_scheduling.wire import KubernetesObject, read, write
 
 PLAIN = Assignment(pod=pod("p"), node="n1")
 GROUPS = {
@@ -32,9 +32,9 @@ GROUPS = {
 
 class World:
     def __init__(self, *objects: KubernetesObject, **variables: str) -> None:
-        self.api, cache = ApiInMemory(), Cache()
+        self.api, cache = MemoryApi(), Cache()
         for value in objects:
-            cache.put(value)
+            cache.put(read(self.api.server.put(write(value))))
         self.results: list[WriteResult] = []
         reports = Reports(ended=lambda _, result: self.results.append(result), refused=lambda *_: None)
         recorder = Recorder(self.api, "me", time.monotonic)

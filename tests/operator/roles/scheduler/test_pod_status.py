@@ -1,19 +1,20 @@
 import msgspec
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.api import Json
 from dra_kube.errors import UnclearError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
-from dra_operating.objects import at, raw
+from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
 from dra_operator.roles.scheduler.pod_status import PASSING_SECONDS, PodStatusWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable, Waiting
+from dra_scheduling.wire import read
 
 PATH = "/api/v1/namespaces/default/pods/p"
 
@@ -39,7 +40,7 @@ def with_condition(value: Pod, **fields: str) -> Pod:
 
 class World:
     def __init__(self) -> None:
-        self.api = ApiInMemory()
+        self.api = MemoryApi()
         self.clock = ManualClock()
         self.cache = Cache()
         self.may_write = True
@@ -51,8 +52,7 @@ class World:
 
     def show(self, value: Pod) -> None:
         """Lets server and cache have the pod like this."""
-        self.api.put(f"/api/v1/namespaces/default/pods/{value.metadata.name}", raw(value))
-        self.cache.put(at(value, 1))
+        self.cache.put(read(self.api.server.put(raw(value))))
 
     async def decide(self, outcome: Outcome) -> None:
         self.status.decided(outcome)

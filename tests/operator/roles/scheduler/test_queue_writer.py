@@ -4,12 +4,12 @@ import asyncio
 
 import pytest
 
+from dra_apiserver.client import Fault, MemoryApi
 from dra_cases.call_counts import calls_of
 from dra_cases.gpu_clusters import cluster_of, cluster_with, objects
 from dra_cases.queue_tables import queue
 from dra_kube.api import Json
 from dra_kube.errors import ConflictError
-from dra_operating.api import ApiInMemory, Fault
 from dra_operating.loop import run_briefly, running
 from dra_operator.api.events import EventMessage
 from dra_operator.metrics import REGISTRY
@@ -20,15 +20,15 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
-from dra_scheduling.wire import KubernetesObject
+from dra_scheduling.wire import KubernetesObject, write
 
 
-class PruningApi(ApiInMemory):
+class PruningApi(MemoryApi):
     """Accepts every status, and keeps nothing of it."""
 
-    async def replace(self, path: str, body: Json) -> Json:
-        self._meet("replace", path, body, is_applied=False)
-        return {**body, "status": {}}
+    async def request(self, method: str, path: str, body: Json) -> Json:
+        stored = self.objects.get(path.removesuffix("/status"), body)
+        return await super().request(method, path, {**stored, "status": {}})
 
 
 class Replica:
@@ -48,6 +48,7 @@ class Replica:
 
     def see(self, *values: KubernetesObject) -> None:
         for one in values:
+            self.api.server.put(write(one))
             self.cache.put(one)
             self.cluster.apply(one)
 

@@ -1,7 +1,7 @@
 import msgspec
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
-from dra_operating.api import ApiInMemory
 from dra_operator.api_resources import BIND_REQUESTS
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
@@ -14,13 +14,13 @@ from dra_scheduling.wire import read_as, write
 LIMIT = 3
 
 
-def writer(api: ApiInMemory, cache: Cache, written: list[Pod]) -> BindRequestWriter:
+def writer(api: MemoryApi, cache: Cache, written: list[Pod]) -> BindRequestWriter:
     reports = Reports(ended=lambda pod, _: written.append(pod), refused=lambda _, __: None)
     return BindRequestWriter(api, cache, reports, backoff_limit=LIMIT, may_write=lambda: True)
 
 
 async def test_a_decision_that_repeats_a_failed_one_is_written_as_a_new_one() -> None:
-    api, cache, written = ApiInMemory(), Cache(), list[Pod]()
+    api, cache, written = MemoryApi(), Cache(), list[Pod]()
     assignment = Assignment(pod=pod("trainer"), node="n1")
     path = BIND_REQUESTS.object_path(assignment.pod.key)
     failed = msgspec.structs.replace(bind_request(assignment, LIMIT), status=BindRequestStatus(phase=FAILED))

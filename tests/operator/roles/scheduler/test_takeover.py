@@ -4,15 +4,16 @@ import time
 import pytest
 from msgspec.structs import replace
 
+from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
-from dra_operating.api import ApiInMemory
 from dra_operating.loop import settle
-from dra_operating.objects import at, raw
+from dra_operating.objects import raw
 from dra_operator.api.leases import Leadership
-from dra_operator.api_resources import BIND_REQUESTS, PODS
+from dra_operator.api_resources import PODS
 from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
+from dra_scheduling.wire import read
 
 NEWEST = 70
 KNOWN = (
@@ -25,12 +26,10 @@ KNOWN = (
 
 class Replica:
     def __init__(self) -> None:
-        self.api, cache = ApiInMemory(), Cache()
-        for one in KNOWN:
-            cache.put(at(one, NEWEST))
-            self.api.put(PODS.object_path(one.key), raw(one))
-        ours = f"{PODS.path}?limit=500&fieldSelector=spec.schedulerName%3Ddra-scheduler"
-        self.api.objects |= {ours: {"items": [raw(KNOWN[1], NEWEST)]}, f"{BIND_REQUESTS.path}?limit=500": {}}
+        self.api, cache = MemoryApi(), Cache()
+        self.api.server.store.version = NEWEST - len(KNOWN)
+        for one in sorted(KNOWN, key=lambda one: bool(one.spec.node_name)):
+            cache.put(read(self.api.put(PODS.object_path(one.key), raw(one))))
         self.progress = NEWEST
         self.leadership = Leadership(Role.SCHEDULER, lambda _: None, time.monotonic)
         self.leadership.take()

@@ -1,9 +1,11 @@
 """A server that has Kubernetes' PodGroups only in a version of the future."""
 
 import asyncio
+from dataclasses import replace
 
+from dra_apiserver.client import MemoryApi
+from dra_apiserver.served_kinds import custom_kind
 from dra_cases.gpu_clusters import objects_of
-from dra_operating.api import ApiInMemory
 from dra_operator.roles.scheduler.group_writer import GroupWriter
 from dra_operator.roles.scheduler.unread_groups import CONDITION, MESSAGE
 from dra_operator.watch.cache import Cache
@@ -14,8 +16,8 @@ GROUPS = "/apis/scheduling.k8s.io/v9/namespaces/default/podgroups"
 
 
 async def test_a_group_says_so_unless_it_is_scheduled_or_says_so_already() -> None:
-    api, loop = ApiInMemory(), Scheduler()
-    api.put("/apis/scheduling.k8s.io", {"metadata": {}, "versions": [{"version": "v1"}, {"version": "v9"}]})
+    api, loop = MemoryApi(), Scheduler()
+    api.server.serve(replace(custom_kind("scheduling.k8s.io/v9", "PodGroup", has_status=True), schema=None))
     for name, said in {"b": {"status": "True"}, "c": {"message": MESSAGE}, "d": {}}.items():
         api.put(f"{GROUPS}/{name}", {"metadata": {}, "status": {"conditions": [{"type": CONDITION, **said}]}})
     for value in objects_of({"pods": {name: {"in": name} for name in "abcd"}}):
