@@ -11,7 +11,7 @@ SECOND_TRIES ?= 2
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -104,6 +104,12 @@ histories: sync ## play HISTORIES=1000 random histories and check them (SEED=7 t
 fuzz: sync ## fuzz the parsers with atheris, for FUZZ_SECONDS=60 each (Linux; ONLY=cel,calls,quantity,version,table)
 	@$(PY) -m pip install --disable-pip-version-check --quiet atheris==3.0.0
 	@$(TOOLS) $(PY) -m dra_fuzz --seconds $(or $(FUZZ_SECONDS),60) $(if $(ONLY),--only $(ONLY))
+
+soak: sync ## run the whole operator under random faults until Ctrl-C (MINUTES, HOURS, FIRST, WORKERS; SEED=7 tells one; PLANT=all)
+	@$(TOOLS) exec $(PY) -m dra_soak $(if $(FIRST),--first $(FIRST)) $(if $(SEEDS),--seeds $(SEEDS)) \
+		$(if $(MINUTES),--minutes $(MINUTES)) $(if $(HOURS),--hours $(HOURS)) $(if $(WORKERS),--workers $(WORKERS)) \
+		$(if $(SEED),--seed $(SEED)) $(if $(TRACE),--trace '$(TRACE)') \
+		$(if $(filter all,$(PLANT)),--find-planted,$(if $(PLANT),--plant $(PLANT)))
 
 oracle: sync ## compare the allocator and the rules for pods with Kubernetes' own, on WORLDS=10000 random worlds each (SEED=0)
 	@$(TOOLS) $(PY) -m dra_oracle --worlds $(or $(WORLDS),10000) --seed $(or $(SEED),0)

@@ -38,9 +38,9 @@ def story(plan: Plan, invariant: str) -> str:
     history, found = judged(plan)
     violation = next(one for one in found if one.invariant == invariant)
     lines = [_fields(one) for one in plan.wishes] + [str(one) for one in plan.steps if invariant == CRASH]
-    told = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]
-    for (time, kind), run in groupby(told, key=lambda entry: (entry[0], type(entry[1]))):
-        lines.append(f"{time:7.1f}s {kind.__name__:9} {', '.join(_told(event) for _, event in run)}")
+    before = [(time, one) for time, one in history if time <= violation.time and not isinstance(one, ev.Submitted)]
+    for (time, kind), run in groupby(before, key=lambda entry: (entry[0], type(entry[1]))):
+        lines.append(f"{time:7.1f}s {kind.__name__:9} {', '.join(told(event) for _, event in run)}")
     if len(lines) > MOST_LINES:
         lines[MOST_LINES - 20 : -20] = ["    ..."]
     return "\n".join([*lines, f"{violation.time:7.1f}s breaks '{invariant}': {violation.text}"])
@@ -78,7 +78,7 @@ def _fields(value) -> str:
     return " ".join([str(pairs[0][1]), *rest])
 
 
-def _told(event: ev.Event) -> str:
+def told(event: ev.Event) -> str:
     match event:
         case ev.Created():
             return f"{event.pod}({event.gpus})"

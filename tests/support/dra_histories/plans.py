@@ -84,12 +84,12 @@ def random_plan(seed: int) -> Plan:
     nodes = [NodeSet(f"n{i}", dice.choice([2, 4, 4]), dice.random() < dra) for i in range(dice.choice([2, 2, 3, 3, 4]))]
     nodes = [one._replace(rack=index // 2) for index, one in enumerate(nodes)]
     capacity = sum(one.gpus for one in nodes)
-    queues = _queues(dice, capacity)
+    queues = random_queues(dice, capacity)
     leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
     wishes: list[Wish] = []
     wanted = capacity * dice.uniform(1, 1.7)
     while len(wishes) < 2 or (len(wishes) < 7 and sum(one.gpus * one.size * one.copies for one in wishes) < wanted):
-        wishes.append(_wish(dice, len(wishes), leaves, has_dra=dra == 1))
+        wishes.append(random_wish(dice, len(wishes), leaves, has_dra=dra == 1))
     opening = [("submit", one.name) for one in wishes[:2]]
     if dice.random() < SCATTERED:
         nodes = [one._replace(gpus=4) for one in nodes]
@@ -106,7 +106,9 @@ def random_plan(seed: int) -> Plan:
         if name or verb == "submit":
             steps.append(Step(time, verb, name or coming.pop(0)))
         else:
-            steps += _steps(dice, Step(time, verb), nodes, leaves, [one for one in wishes if one.name not in coming])
+            steps += random_steps(
+                dice, Step(time, verb), nodes, leaves, [one for one in wishes if one.name not in coming]
+            )
     steps += _taints(Random(f"taints {seed}"), steps) if dra else ()
     steps.sort(key=lambda one: one.time)
     # By default, most histories are over before a job has waited long enough.
@@ -133,7 +135,7 @@ def _scattered(dice: Random, wishes: list[Wish], nodes: int) -> tuple[list[Wish]
     return [filler, *small, large], [*steps, ("cancel", filler.name), ("submit", large.name)]
 
 
-def _queues(dice: Random, capacity: int) -> list[QueueSet]:
+def random_queues(dice: Random, capacity: int) -> list[QueueSet]:
     names = dice.choice(["", "a", "ab", "ab", "ab", "abc", "abc", "abc"])
     queues = []
     for name in names:
@@ -148,7 +150,7 @@ def _queues(dice: Random, capacity: int) -> list[QueueSet]:
     return queues
 
 
-def _wish(dice: Random, index: int, queues: list[str], *, has_dra: bool) -> Wish:
+def random_wish(dice: Random, index: int, queues: list[str], *, has_dra: bool) -> Wish:
     (kind,) = dice.choices([*KINDS], [*KINDS.values()])
     is_lone = kind in {"Pod", "System"}
     size = 1 if is_lone else dice.choice([1, 2, 2, 3] if kind in {"Deployment", "Job", "Ray"} else [2, 2, 3, 4])
@@ -177,7 +179,7 @@ def _wish(dice: Random, index: int, queues: list[str], *, has_dra: bool) -> Wish
     )
 
 
-def _steps(dice: Random, step: Step, nodes: list[NodeSet], queues: list[str], wishes: list[Wish]) -> list[Step]:
+def random_steps(dice: Random, step: Step, nodes: list[NodeSet], queues: list[str], wishes: list[Wish]) -> list[Step]:
     match step.verb:
         case "restart":
             return [step._replace(number=dice.choice([0, 0, 15, 70]))]

@@ -36,7 +36,7 @@ MOST_EVENTS, MOST_IDLE_TURNS = 800, 5000
 
 def play(plan: Plan) -> ev.History:
     world = World(plan.staleness_seconds, plan.reservation_seconds)
-    outside = _Outside(world, plan)
+    outside = Outside(world, plan)
     for step in plan.steps:
         world.after(step.time, partial(outside.act, step))
     last, history, idle = max((one.time for one in plan.steps), default=0), world.history, 0
@@ -48,7 +48,7 @@ def play(plan: Plan) -> ev.History:
     return [*history, (world.now, ev.Stopped(is_at_rest=False))]
 
 
-class _Outside:
+class Outside:
     """Carries out the steps. One that has no target any more does nothing, so any step can be left out of a plan."""
 
     def __init__(self, world: World, plan: Plan) -> None:

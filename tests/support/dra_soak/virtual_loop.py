@@ -261,6 +261,13 @@ class ProcessLoop(_Loop):
         if not self.has_ended:
             self._failed(context.get("exception") or RuntimeError(context["message"]))
 
+    def create_task(self, coro: Any, **options: Any) -> Any:
+        if self.has_ended:
+            # A task that is started anew whenever it ends would never let go.
+            coro.close()
+            return self.create_future()
+        return super().create_task(coro, **options)
+
     def pause(self, seconds: float) -> None:
         """Run nothing for so long, while the clocks go on."""
         if self.has_ended:

@@ -1,0 +1,104 @@
+"""Finds the right for an eviction. The rules are those of `dra_histories`; it is enough that they held in a view."""
+
+from collections.abc import Iterator
+from math import inf
+from typing import NamedTuple
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books, Member
+from dra_histories.checker.rights import Evictions
+from dra_soak.checker.trouble import Trouble, moments
+from dra_soak.plans import LONGEST_SKEW
+
+DRAINED, REPAIR = "Drained", "Repair"
+
+
+class Promise(NamedTuple):
+    """What a BindRequest says of its victims. The promises of a gang have one `decision`."""
+
+    time: float
+    decision: str
+    preemptor: str
+    reason: str
+    victims: dict[str, str]
+    """Their names, by UID."""
+
+
+class EvictionRights:
+    def __init__(self, history: ev.History, books: Books, trouble: Trouble) -> None:
+        self._history, self._books, self._trouble = history, books, trouble
+        self._promises: dict[tuple[str, int], Promise] = {}
+        self._ended: dict[tuple[str, int], float] = {}
+
+    def see(self, now: float, old: dict | None, new: dict | None) -> None:
+        """Take note of a change of a BindRequest."""
+        if old and (key := _version(old)) in self._promises and (not new or _version(new) != key or has_ended(new)):
+            self._ended.setdefault(key, now)
+        if new and (promise := new["spec"].get("promise")) and (key := _version(new)) not in self._promises:
+            victims = {one["uid"]: one["name"] for one in promise.get("victims", ())}
+            decision = new["spec"].get("gang", {}).get("id") or str(key)
+            self._promises[key] = Promise(now, decision, new["spec"]["podName"], promise["reason"], victims)
+
+    def judge(self, pod: Member, uid: str) -> tuple[ev.Evicted, str]:
+        """Return the eviction with the reason that justifies it; else also what is wrong."""
+        oldest, why = self._trouble.oldest_view(self._books.now), ""
+        for key, promise in reversed(self._promises.items()):
+            if uid in promise.victims and self._ended.get(key, inf) >= oldest:
+                if not (fault := self._fault_of(pod, promise)):
+                    return ev.Evicted(pod.made.pod, promise.reason, promise.preemptor), ""
+                why = why or fault
+        for books in moments(self._history, self._books, oldest):
+            for eviction in _unpromised(books, pod.made) if _runs(books, pod.made) else ():
+                if not _fault(books, [eviction], pod.made.pod):
+                    return eviction, ""
+        why = why or f"{pod.made.pod} is evicted, though no promise names it and neither its gang nor its GPUs failed"
+        return ev.Evicted(pod.made.pod, "NoRight"), why
+
+    def _fault_of(self, pod: Member, promise: Promise) -> str:
+        parts = [one for one in self._promises.values() if one.decision == promise.decision]
+        victims = {name: one for one in (*parts, promise) for name in one.victims.values()}
+        first = ""
+        for books in moments(self._history, self._books, self._trouble.oldest_view(promise.time)):
+            if _runs(books, pod.made):
+                evicted = [
+                    ev.Evicted(name, one.reason, one.preemptor)
+                    for name, one in victims.items()
+                    if name in books.pods and books.pods[name].runs and one.preemptor in books.known
+                ]
+                if any(one.pod == pod.made.pod for one in evicted):
+                    if not (fault := _fault(books, evicted, pod.made.pod)):
+                        return ""
+                    first = first or fault
+        return first or f"{pod.made.pod} is evicted for {promise.preemptor}, though it never ran beside that pod"
+
+
+def has_ended(request: dict) -> bool:
+    status = request.get("status", {})
+    is_current = status.get("observedGeneration", 0) in {0, request["metadata"]["generation"]}
+    return is_current and status.get("phase") in {"Succeeded", "Failed"}
+
+
+def _version(request: dict) -> tuple[str, int]:
+    return request["metadata"]["uid"], request["metadata"]["generation"]
+
+
+def _runs(books: Books, made: ev.Created) -> bool:
+    return made.pod in books.pods and books.pods[made.pod].made is made and books.pods[made.pod].runs
+
+
+def _unpromised(books: Books, made: ev.Created) -> Iterator[ev.Evicted]:
+    """Yield the evictions that need no BindRequest: of a broken gang, from a faulty GPU, and for a gang's spare."""
+    yield from (ev.Evicted(made.pod, reason) for reason in (ev.STALE, ev.GANG_MOVED, ev.FAULTY))
+    for gang in books.gangs.values():
+        if gang.is_in_part and gang.reached is not None:
+            yield from (ev.Evicted(made.pod, reason, gang.running[0].made.pod) for reason in (REPAIR, ev.MOVED))
+
+
+def _fault(books: Books, evicted: list[ev.Evicted], name: str) -> str:
+    """Return why this one of the victims may not be evicted. Budgets are the API server's matter."""
+    now = books.now
+    books.now += 2 * LONGEST_SKEW
+    try:
+        return next((text for _, text in Evictions(books, evicted, now).faults() if text.startswith(f"{name} is")), "")
+    finally:
+        books.now = now

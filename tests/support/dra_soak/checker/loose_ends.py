@@ -1,0 +1,117 @@
+"""What may be so for a while, and must not last: leaks, gangs in part, and jobs that wait beside room."""
+
+from collections.abc import Iterator
+from datetime import datetime
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books
+from dra_histories.checker.room import idle_faults
+from dra_soak.checker.eviction_rights import has_ended
+from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHINE_RACK
+from dra_soak.stored import Stored, devices_of
+
+SPECIAL = "resource.kubernetes.io/extended-resource-claim"
+Faults = Iterator[tuple[str, str]]
+
+
+def loose_ends(stored: Stored, books: Books) -> Faults:
+    """Yield each leak and each gang in part. The sentence stays the same while its cause lasts."""
+    for leaks in (_claims(stored), _holds(stored, books), _machines(stored, books), _terminating(stored)):
+        yield from (("leak", text) for text in leaks)
+    for gang in books.gangs.values():
+        # A budget or the brake may forbid to evict the rest.
+        is_spared = gang.workload.budget or gang.lost_room or books.now < gang.waits_until
+        if gang.is_in_part and not is_spared and not _is_braking(stored):
+            yield "part", f"{gang.name} runs in part: {', '.join(one.made.pod for one in gang.running)}"
+
+
+def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
+    """Yield the gangs that wait, though free GPUs or machines that the NodePool still allows would hold them."""
+    reserved = [
+        (hold["node"], [name for name, one in books.pods.items() if one.made.workload == _beneficiary(hold, books)])
+        for hold in _all_holds(stored)
+        if hold["kind"] == "reservation"
+    ]
+    allowed = sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
+    names = [f"unlaunched-{index}" for index in range(allowed - len(stored.of("NodeClaim")))]
+    books.nodes |= {name: ev.NodeSet(name, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK) for name in names}
+    found = list(idle_faults(books, reserved))
+    for name in names:
+        del books.nodes[name]
+    claims = stored.of("ResourceClaim").items()
+    linked = {key[1].partition("-")[0] for key, one in claims if any(device[0] == FABRIC for device in devices_of(one))}
+    unlinked = {*sharing} - linked if len(linked) >= FABRIC_DEVICES else set()
+    yield from (one for one in found if one[1].split()[0].partition("-")[0] not in unlinked)
+
+
+def leftovers(stored: Stored) -> Faults:
+    """Yield what is still there, though all workloads are deleted."""
+    for kind in ("Pod", "ResourceClaim", "BindRequest", "PodGroup", "HoldSet", "NodeClaim"):
+        yield from (("leak", f"{kind} {name} is left when all workloads are gone") for _, name in stored.of(kind))
+
+
+def _claims(stored: Stored) -> Iterator[str]:
+    users = {one["metadata"]["uid"] for one in stored.running_pods()}
+    for (_, name), request in stored.of("BindRequest").items():
+        if not has_ended(request):
+            users.add(request["spec"]["podUID"])
+            yield f"BindRequest {name} ({request['metadata']['uid']}/{request['metadata']['generation']}) stays open"
+    for (_, name), claim in stored.of("ResourceClaim").items():
+        meta, reserved = claim["metadata"], {one["uid"] for one in claim.get("status", {}).get("reservedFor", ())}
+        if (devices_of(claim) and not reserved) or reserved - users:
+            yield f"ResourceClaim {name} is allocated or reserved for no pod that runs or is being bound"
+        elif SPECIAL in meta.get("annotations", ()) and meta["ownerReferences"][0]["uid"] not in users:
+            yield f"the special claim {name} belongs to no pod that runs or is being bound"
+
+
+def _holds(stored: Stored, books: Books) -> Iterator[str]:
+    for hold in _all_holds(stored):
+        pods = [one for one in books.pods.values() if one.made.workload == _beneficiary(hold, books)]
+        if hold["kind"] == "reservation":
+            is_needed = any(not one.node for one in pods)
+        elif hold.get("until") is None:
+            is_needed = any(one.runs for one in pods)
+        else:
+            is_needed = stored.clock() < hold["until"]
+        if not is_needed:
+            yield f"the {hold['kind']} hold {hold['id']} on {hold['node']} is for nobody, or over"
+
+
+def _machines(stored: Stored, books: Books) -> Iterator[str]:
+    claims, nodes = stored.of("NodeClaim"), stored.of("Node")
+    held = {one["node"] for one in _all_holds(stored)}
+    for (_, name), claim in claims.items():
+        pods = [one for one in books.pods.values() if one.node == name]
+        if "deletionTimestamp" in claim["metadata"]:
+            if not any(one.gang.workload.budget for one in pods):
+                yield f"NodeClaim {name} is deleted, and stays"
+        elif not pods and name not in held:
+            yield f"NodeClaim {name} stays without pods"
+    for key, node in nodes.items():
+        if "providerID" in node.get("spec", ()) and key not in claims:
+            yield f"the machine {key[1]} has no NodeClaim"
+    for (_, name), one in stored.of("ResourceSlice").items():
+        if "nodeName" in one["spec"] and ("", one["spec"]["nodeName"]) not in nodes:
+            yield f"ResourceSlice {name} has no node"
+
+
+def _terminating(stored: Stored) -> Iterator[str]:
+    for pod in stored.running_pods():
+        name = pod["metadata"]["name"]
+        if "deletionTimestamp" in pod["metadata"] and stored.get("NodeClaim", "", pod["spec"]["nodeName"]):
+            yield f"pod {name} ({pod['metadata']['uid']}) stays terminating on its machine"
+
+
+def _all_holds(stored: Stored) -> list[dict]:
+    return [hold for one in stored.of("HoldSet").values() for hold in one.get("spec", {}).get("holds", ())]
+
+
+def _beneficiary(hold: dict, books: Books) -> str:
+    """Return the workload: the names of its groups and pods contain its own."""
+    _, name, *_ = hold.get("beneficiary") or ("", "")
+    return next((word for word in name.split("-") if word in books.workloads), "")
+
+
+def _is_braking(stored: Stored) -> bool:
+    ends = (one["spec"].get("sparedUntil") for one in stored.of("EvictionRecord").values())
+    return any(end and datetime.fromisoformat(end).timestamp() > stored.clock() for end in ends)

@@ -1,0 +1,160 @@
+"""Judges each change that the API server stores. It reads plain objects, and imports nothing of the operator."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator
+
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books, Member, has
+from dra_histories.manifests import DRIVER
+from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
+from dra_soak.checker.trouble import Trouble, moments
+from dra_soak.stored import Stored, claim_names, devices_of, is_finished
+
+Faults = Iterator[tuple[str, str]]
+
+
+class Safety:
+    """Listens after the world, whose books therefore have the change. `broken` takes an invariant and a sentence."""
+
+    def __init__(self, world, trouble: Trouble, broken: Callable[[str, str], None], counts: Counter) -> None:
+        self._world, self._trouble, self._broken, self._counts = world, trouble, broken, counts
+        self._stored: Stored = world.stored
+        self._books: Books = world.books
+        self._rights = EvictionRights(world.history, world.books, trouble)
+        self._plugin_gpus: dict[str, int] = {}
+        world.evicted = self._evicted
+        judges = {"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim}
+        for kind, judge in judges.items():
+            self._stored.listen(kind, lambda old, new, judge=judge: self._tell(judge(old, new)))
+        self._stored.listen("BindRequest", self._request)
+        self._stored.listen("Node", self._node)
+
+    def _tell(self, faults: Faults) -> None:
+        for invariant, text in faults:
+            self._broken(invariant, text)
+
+    def _views(self) -> Iterator[Books]:
+        self._books.now = now = self._world.now
+        return moments(self._world.history, self._books, self._trouble.oldest_view(now))
+
+    def _node(self, _: dict | None, new: dict | None) -> None:
+        if new is not None and not (node := self._books.nodes[new["metadata"]["name"]]).has_dra:
+            self._plugin_gpus[node.name] = node.gpus
+
+    def _request(self, old: dict | None, new: dict | None) -> None:
+        self._rights.see(self._world.now, old, new)
+        spec = (new or old)["spec"]
+        pod, raw = self._books.pods.get(spec["podName"]), self._pod_of(new or old)
+        is_open = new is not None and not has_ended(new)
+        if pod and raw and not pod.node and pod.is_nominated != is_open:
+            self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if is_open else ""))
+
+    def _pod_of(self, request: dict) -> dict | None:
+        raw = self._stored.get("Pod", request["metadata"]["namespace"], request["spec"]["podName"])
+        return raw if raw and raw["metadata"]["uid"] == request["spec"].get("podUID") else None
+
+    def _evicted(self, raw: dict) -> ev.Evicted:
+        self._books.now = self._world.now
+        pod = self._books.pods[raw["metadata"]["name"]]
+        if self._is_drained(pod.node):
+            eviction, why = ev.Evicted(pod.made.pod, DRAINED), ""
+        else:
+            eviction, why = self._rights.judge(pod, raw["metadata"]["uid"])
+        self._counts["evictions"] += 1
+        if why:
+            self._broken("right", why)
+        return eviction
+
+    def _is_drained(self, node: str) -> bool:
+        if not node or node not in self._books.nodes or not node.startswith("pool-"):
+            return False
+        claim = self._stored.get("NodeClaim", "", node)
+        return claim is None or "deletionTimestamp" in claim["metadata"]
+
+    def _pod(self, old: dict | None, new: dict | None) -> Faults:
+        if old and new and new["spec"].get("nodeName") and not old["spec"].get("nodeName") and not is_finished(new):
+            self._counts["binds"] += 1
+            pod = self._books.pods[new["metadata"]["name"]]
+            yield from self._devices(pod, new)
+            for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
+                if self._books.used(queue) > queue.limit:
+                    yield "limit", f"{pod.made.pod} takes queue {queue.name} over its limit"
+            if not any(_has_company(books, pod.made) for books in self._views()):
+                yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
+
+    def _devices(self, pod: Member, raw: dict) -> Faults:
+        name, claims = pod.made.pod, self._stored.claims_of(raw)
+        if pod.node in self._plugin_gpus and claims[-1:] == [None]:
+            # The name of the special claim of an earlier attempt cannot be taken out of the pod's status.
+            claims.pop()
+        for claim in claims:
+            if not claim or not devices_of(claim) or not _is_reserved(claim, raw):
+                yield "device", f"{name} is bound with a claim that is not allocated and reserved for it"
+                return
+        if pod.node in self._plugin_gpus:
+            if self._books.taken(pod.node) > self._plugin_gpus[pod.node]:
+                yield "device", f"{name} gets a GPU of {pod.node} that another pod has"
+        elif len(pod.devices) != pod.made.gpus:
+            yield "device", f"{name} asks for {pod.made.gpus} GPUs, and gets {len(pod.devices)} devices"
+        yield from self._in_reach_and_free(pod, [device for claim in claims for device in devices_of(claim)])
+        if pod.devices and all({*pod.devices} & {*_tainted(books, pod.node)} for books in self._views()):
+            yield "device", f"{name} gets a tainted GPU of {pod.node}"
+
+    def _in_reach_and_free(self, pod: Member, devices: list[tuple[str, str, str]]) -> Faults:
+        holders = self._holders()
+        for device in devices:
+            if device[0] == DRIVER and device[1] != pod.node:
+                yield "device", f"{pod.made.pod} is bound to {pod.node} with a GPU of {device[1]}"
+            if len(holders[device]) > 1:
+                yield "device", f"{'/'.join(device[1:])} is in use by {' and '.join(holders[device].values())}"
+
+    def _holders(self) -> dict[tuple, dict[str, str]]:
+        """Return for each device in use a pod of each claim that has it."""
+        holders: dict[tuple, dict[str, str]] = {}
+        for raw in self._stored.running_pods():
+            for claim in filter(None, self._stored.claims_of(raw)):
+                for device in devices_of(claim):
+                    holders.setdefault(device, {})[claim["metadata"]["uid"]] = raw["metadata"]["name"]
+        return holders
+
+    def _claim(self, old: dict | None, new: dict | None) -> Faults:
+        for raw in self._stored.running_pods() if old and devices_of(old) else ():
+            is_kept = new and devices_of(new) == devices_of(old) and _is_reserved(new, raw)
+            if _is_reserved(old, raw) and not is_kept and old["metadata"]["name"] in claim_names(raw):
+                yield "device", f"{raw['metadata']['name']} is bound, and loses its claim {old['metadata']['name']}"
+
+    def _node_claim(self, old: dict | None, new: dict | None) -> Faults:
+        if old is None:
+            self._counts["machines"] += 1
+            (pool,) = self._stored.of("NodePool").values()
+            alive = [one for one in self._stored.of("NodeClaim").values() if "deletionTimestamp" not in one["metadata"]]
+            if len(alive) > int(pool["spec"]["limits"]["nodes"]):
+                yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
+        elif "deletionTimestamp" not in old["metadata"] and (new is None or "deletionTimestamp" in new["metadata"]):
+            node = old["metadata"]["name"]
+            if not self._stored.is_ours and all(_has_gang(books, node) for books in self._views()):
+                yield "right", f"the NodeClaim {node} is deleted under a running gang"
+
+
+def _is_reserved(claim: dict, pod: dict) -> bool:
+    return any(one["uid"] == pod["metadata"]["uid"] for one in claim.get("status", {}).get("reservedFor", ()))
+
+
+def _tainted(books: Books, node: str) -> tuple[str, ...]:
+    return books.nodes[node].tainted if node in books.nodes else ()
+
+
+def _has_gang(books: Books, node: str) -> bool:
+    gangs = (one.gang for one in books.pods.values() if one.runs and one.node == node)
+    return any(one.is_whole and sum(one.floor.values()) > 1 for one in gangs)
+
+
+def _has_company(books: Books, made: ev.Created) -> bool:
+    """Whether the pod's gang has its minimum with the members that run or have a BindRequest."""
+    if (pod := books.pods.get(made.pod)) is None:
+        return False
+    gang = pod.gang
+    decided = [one for one in gang.members if one is pod or one.runs or (one.is_nominated and not one.node)]
+    return has(
+        decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
+    )

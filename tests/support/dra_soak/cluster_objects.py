@@ -1,0 +1,51 @@
+"""The objects that a soak has beyond those of a history: a NodePool, its machines, and devices that all nodes reach."""
+
+from dra_histories.manifests import DRIVER, RACK, RESOURCES, manifest
+
+FABRIC, FABRIC_DEVICES = "fabric.example.com", 2
+POOL, MACHINE_GPUS, MACHINE_RACK = "pool", 4, 9
+
+
+def fabric() -> list[dict]:
+    selector = {"cel": {"expression": f'device.driver == "{FABRIC}"'}}
+    pool = {"name": "fabric", "generation": 1, "resourceSliceCount": 1}
+    devices = [{"name": f"link-{index}"} for index in range(FABRIC_DEVICES)]
+    return [
+        manifest(RESOURCES, "DeviceClass", FABRIC, spec={"selectors": [selector]}),
+        manifest(
+            RESOURCES,
+            "ResourceSlice",
+            "fabric",
+            spec={"driver": FABRIC, "allNodes": True, "pool": pool, "devices": devices},
+        ),
+    ]
+
+
+def shared_claim(workload: str, namespace: str) -> dict:
+    spec = {"devices": {"requests": [{"name": "link", "exactly": {"deviceClassName": FABRIC}}]}}
+    return manifest(RESOURCES, "ResourceClaim", f"{workload}-link", {"namespace": namespace}, spec=spec)
+
+
+def instance_type() -> dict:
+    spec = {
+        "offerings": [{"zone": "zone-a", "price": "4"}],
+        "capacity": {"cpu": "64", "memory": "256Gi"},
+        "devices": {"groups": [{"driver": DRIVER, "name": "gpu-{index}", "count": MACHINE_GPUS}]},
+    }
+    return manifest("dra-scheduler.dev/v1alpha1", "InstanceType", "four-gpus", spec=spec)
+
+
+def node_pool(machines: int, edition: int = 0) -> dict:
+    """Return the NodePool. The machines of an earlier `edition` have drifted."""
+    template = {
+        "metadata": {"labels": {RACK: f"r{MACHINE_RACK}", "example.com/edition": str(edition)}},
+        "spec": {
+            "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
+            "requirements": [],
+            "expireAfter": "Never",
+        },
+    }
+    disruption = {"consolidationPolicy": "WhenEmptyOrUnderutilized", "consolidateAfter": "30s"}
+    spec = {"template": template, "limits": {"nodes": str(machines)}}
+    spec["disruption"] = disruption | {"budgets": [{"nodes": "100%"}]}
+    return manifest("karpenter.sh/v1", "NodePool", POOL, spec=spec)

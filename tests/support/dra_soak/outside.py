@@ -1,0 +1,62 @@
+"""What users and hardware do in a soak: the steps of a history, and those that concern drivers and machines."""
+
+from dra_histories.checker import events as ev
+from dra_histories.plans import Step
+from dra_histories.play import Outside
+from dra_soak.cluster_objects import instance_type, node_pool
+from dra_soak.plans import SoakPlan
+from dra_soak.world import SoakWorld
+
+NEVER = "kwok.dra-scheduler.dev/never"
+
+
+class SoakOutside(Outside):
+    def __init__(self, world: SoakWorld, plan: SoakPlan) -> None:
+        super().__init__(world, plan)
+        self._machines, self._edition, self._duds_until = plan.machines, 0, 0.0
+        if plan.machines:
+            world.save(instance_type())
+            world.save(node_pool(plan.machines))
+            world.stored.listen("NodeClaim", self._node_claim_changed)
+
+    def act(self, step: Step) -> None:
+        world = self._world
+        if step.verb in {"driver", "drift", "dud", "terminate"}:
+            world.note(ev.Acted(step.verb, step.target))
+        match step.verb:
+            case "driver":
+                world.restart_driver(step.target, step.number)
+            case "drift":
+                self._edition += 1
+                world.save(node_pool(self._machines, self._edition))
+            case "dud":
+                self._duds_until = world.now + step.number
+            case "terminate":
+                if claims := list(world.stored.of("NodeClaim").values()):
+                    world.stored.delete(claims[step.number % len(claims)])
+            case "cancel":
+                super().act(step)
+                world.after(1, world.drop_workload, step.target)
+            case _:
+                super().act(step)
+
+    def _taint(self, step: Step, workload) -> None:
+        # The slices of machines are those of the role `kwok`.
+        if all(one.node in self._nodes for one in workload.pods if one.node):
+            pods = [one for one in self._world.books.pods.values() if one.made.workload == workload.name]
+            if faulty := [one for one in pods if one.runs and one.devices]:
+                pod = faulty[step.number % len(faulty)]
+                now = self._world.books.nodes[pod.node]
+                tainted = tuple(sorted({*now.tainted, pod.devices[0]}))
+                self._nodes[pod.node] = self._nodes[pod.node]._replace(tainted=tainted)
+                if pod.node not in self._lost:
+                    self._world.note(ev.Acted(step.verb, pod.made.pod))
+                    self._world.set_node(now._replace(tainted=tainted))
+
+    def _node_claim_changed(self, old: dict | None, new: dict | None) -> None:
+        if old is None and self._world.now < self._duds_until:
+            self._world.after(0, self._spoil, new)
+
+    def _spoil(self, claim: dict) -> None:
+        if self._world.stored.get("NodeClaim", "", claim["metadata"]["name"]):
+            self._world.stored.patch(claim, {"metadata": {"annotations": {NEVER: "register"}}})

@@ -1,0 +1,127 @@
+"""What a seed stands for: a cluster, waves of work, and the storms of faults that fall into them."""
+
+from random import Random
+from typing import NamedTuple
+
+from dra_histories.checker.events import NodeSet, QueueSet
+from dra_histories.plans import Step, Wish, random_queues, random_steps, random_wish
+from dra_soak.network import WATCH_FAULTS, WRITE_FAULTS
+
+USER_VERBS = {"scale": 4, "crash": 4, "delete": 3, "quota": 2, "lose": 2, "cordon": 1, "taint": 1, "driver": 2}
+MACHINE_VERBS = {"terminate": 2, "drift": 1, "dud": 1}
+"""A user deletes a NodeClaim or edits the NodePool, or for a while new machines never register."""
+MAY_SHARE = {"Pod", "Deployment", "Job", "Gang"}
+NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
+BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "skew": 1}
+LONGEST_SKEW = 4.0
+"""Seconds by which a replica's clock is wrong, in either direction."""
+
+
+class Blow(NamedTuple):
+    """Something that happens to a process: at the write of this number from `time` on, to the replica that sends it.
+
+    `seconds` is how long it is away, or by how much its clock is wrong.
+    """
+
+    time: float
+    verb: str
+    write: int
+    seconds: float
+
+
+class Storm(NamedTuple):
+    """For a while, about this share of all requests and watch events meets one of the `faults`."""
+
+    time: float
+    seconds: float
+    faults: tuple[str, ...]
+    rate: float
+
+
+class SoakPlan(NamedTuple):
+    seed: int
+    nodes: tuple[NodeSet, ...]
+    queues: tuple[QueueSet, ...]
+    wishes: tuple[Wish, ...]
+    steps: tuple[Step, ...]
+    storms: tuple[Storm, ...] = ()
+    blows: tuple[Blow, ...] = ()
+    sharing: tuple[str, ...] = ()
+    """The workloads whose pods share a claim for a device that all nodes reach."""
+    machines: int = 0
+    """The limit of the NodePool; without machines there is none."""
+    settings: tuple[tuple[str, str], ...] = ()
+
+
+def soak_plan(seed: int) -> SoakPlan:
+    """Return a cluster of 4 to 24 GPUs, and three to five waves of workloads that want more than that."""
+    dice = Random(f"soak {seed}")
+    dra = dice.choice([0.5, 1, 1])
+    nodes = [
+        NodeSet(f"n{i}", dice.choice([2, 4, 4]), dice.random() < dra, rack=i // 2) for i in range(dice.randint(2, 4))
+    ]
+    queues = random_queues(dice, sum(one.gpus for one in nodes))
+    leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
+    machines = dice.choice([0, 0, 0, 1, 2])
+    # Renewals are most of what an idle replica does, so few seeds have the default.
+    lease = dice.choice([15, 60, 60, 60, 90, 90])
+    verbs = USER_VERBS | (MACHINE_VERBS if machines else {})
+    wishes, steps, storms, blows, time = [], [], [], [], 20
+    for _ in range(dice.randint(3, 5)):
+        wave = []
+        for _ in range(dice.randint(2, 4)):
+            time += dice.choice([0, 0, 1, 3, 10, 30])
+            wishes.append(random_wish(dice, len(wishes), leaves, has_dra=dra == 1))
+            wave.append(Step(time, "submit", wishes[-1].name))
+            steps += _ending(dice, wave[-1])
+        for verb in dice.choices([*verbs], [*verbs.values()], k=dice.randint(1, 4)):
+            time += dice.choice([0, 1, 5, 20, 45])
+            wave += _steps(dice, Step(time, verb), nodes, leaves, wishes[-5:])
+        steps += wave
+        if dice.random() < 0.75:
+            faults = tuple(dice.sample(NETWORK_FAULTS, dice.choice([1, 2, 3, len(NETWORK_FAULTS)])))
+            storms.append(Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.03, 0.1, 0.3])))
+        blows += (_blow(dice, dice.choice(wave).time, lease) for _ in range(dice.choice([0, 1, 2, 3])))
+        time += dice.choice([60, 200, 400, 700])
+    sharing = tuple(one.name for one in wishes if one.kind in MAY_SHARE and dice.random() < 0.25)
+    steps = sorted(
+        (one for one in steps if one.time < time or one.verb not in {"finish", "cancel"}), key=lambda s: s[0]
+    )
+    parts = nodes, queues, wishes, steps, storms, sorted(blows)
+    return SoakPlan(seed, *map(tuple, parts), sharing, machines, _settings(dice, lease))
+
+
+def _ending(dice: Random, submit: Step) -> list[Step]:
+    end = submit.time + dice.choice([2, 40, 100, 300, 600, 1200, 5000])
+    return [Step(end, "finish", submit.target), Step(end + dice.choice([0, 10, 60]), "cancel", submit.target)]
+
+
+def _steps(dice: Random, step: Step, nodes: list[NodeSet], queues: list[str], wishes: list[Wish]) -> list[Step]:
+    if step.verb == "driver":
+        return [step._replace(target=dice.choice(nodes).name, number=dice.choice([1, 30, 120]))]
+    if step.verb in MACHINE_VERBS:
+        return [step._replace(number=dice.randrange(20, 60))]
+    return random_steps(dice, step, nodes, queues, wishes)
+
+
+def _blow(dice: Random, time: float, lease: int) -> Blow:
+    (verb,) = dice.choices([*BLOWS], [*BLOWS.values()])
+    seconds = (
+        dice.uniform(-LONGEST_SKEW, LONGEST_SKEW)
+        if verb == "skew"
+        else dice.choice([1, 8, 0.8 * lease, lease + 5, lease + 15, lease + 40])
+    )
+    return Blow(time, verb, int(dice.expovariate(1 / 16)), round(seconds, 1))
+
+
+def _settings(dice: Random, lease: int) -> tuple[tuple[str, str], ...]:
+    return (
+        ("DRA_LEASE_SECONDS", str(lease)),
+        ("DRA_RESERVATION_SECONDS", dice.choice(["30", "900"])),
+        # The brake would hide loops of evictions.
+        ("DRA_EVICTION_BRAKE", dice.choice(["false", "false", "true"])),
+        ("DRA_PREFER", dice.choice(["provision", "provision", "evict"])),
+        ("DRA_BIND_REQUESTS", dice.choice(["devices", "devices", "devices", "all"])),
+        ("DRA_KWOK_LAUNCH_SECONDS", dice.choice(["0", "5", "30"])),
+        ("DRA_KWOK_SLICE_SECONDS", dice.choice(["0", "10"])),
+    )

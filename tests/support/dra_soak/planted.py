@@ -1,0 +1,111 @@
+"""Faults that are patched into the operator, one at a time, to show that the soak finds such things."""
+
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from typing import NamedTuple
+from unittest.mock import patch
+
+from msgspec.structs import replace
+
+from dra_binder.plan import Bound
+from dra_binder.steps import read_pod
+from dra_binder.stops import GiveUp
+from dra_kube.errors import UnclearError
+from dra_operator.roles.scheduler.hold_writer import HoldWriter
+
+_WRITE_HOLDS = HoldWriter._replace
+
+
+class Plant(NamedTuple):
+    text: str
+    patches: dict[str, object]
+    """What takes the place of each name."""
+
+    @contextmanager
+    def patched(self) -> Iterator[None]:
+        with ExitStack() as stack:
+            for name, faulty in self.patches.items():
+                stack.enter_context(patch(name, faulty))
+            yield
+
+
+def _nothing(*_, **__) -> None:
+    return None
+
+
+async def _nothing_later(*_, **__) -> int:
+    return 0
+
+
+async def _bind_or_give_up(ports, _, plan):
+    try:
+        await ports.pods.bind(plan.pod, plan.node, "")
+    except UnclearError as error:
+        return GiveUp(str(error))
+    return Bound(plan.node)
+
+
+async def _read_as_unbound(pods, key):
+    pod = await read_pod(pods, key)
+    return pod and replace(pod, spec=replace(pod.spec, node_name=""))
+
+
+async def _never_delete_holds(writer, key, wanted) -> None:
+    if wanted is not None:
+        await _WRITE_HOLDS(writer, key, wanted)
+
+
+def _has_ended_or_is_leaving(pod) -> bool:
+    return pod.status.phase in {"Succeeded", "Failed"} or pod.metadata.is_deleting
+
+
+def _spare_only_higher(rights, standing) -> int | str:
+    return "of higher priority" if standing.priority > rights._job.priority else 0  # noqa: SLF001  it is a method
+
+
+def _exceeds_by_more_than_one(ceiling, amounts) -> bool:
+    return amounts.get(ceiling.resource, 0) > max(ceiling.bound - ceiling.used, 0) + 10**9
+
+
+PLANTED = {
+    "early-release": Plant(
+        "the GPUs of a terminating pod count as free",
+        {"dra_scheduling.model.pods.Pod.is_finished": property(_has_ended_or_is_leaving)},
+    ),
+    "lost-answer": Plant(
+        "a Binding without an answer counts as failed, and is undone",
+        {"dra_binder.attempt.bind": _bind_or_give_up, "dra_binder.binder.read_pod": _read_as_unbound},
+    ),
+    "off-by-one": Plant(
+        "a queue may exceed its limit by one GPU",
+        {"dra_scheduling.charges.limits.Ceiling.is_exceeded_by": _exceeds_by_more_than_one},
+    ),
+    "equal-priority": Plant(
+        "a job preempts those of its own priority",
+        {"dra_scheduling.victims.rights.Preempt._by_priority": _spare_only_higher},
+    ),
+    "no-barrier": Plant(
+        "a member of a gang is bound without waiting for the others",
+        {"dra_binder.barrier.Member.seconds_to_wait": _nothing, "dra_binder.barrier.Member.arrive": lambda _: True},
+    ),
+    "no-undo": Plant("a failed bind keeps its claims", {"dra_binder.binder.release": _nothing_later}),
+    "no-resume": Plant(
+        "a new leader does not take up the binds of the last one",
+        {"dra_operator.roles.binder.binding.Binding.lead": _nothing},
+    ),
+    "missed-deletion": Plant(
+        "what was deleted while a watch was broken stays in the cache",
+        {
+            "dra_operator.watch.intake.Intake.listed": _nothing,
+            "dra_operator.watch.audit.Audit.look_at": _nothing_later,
+        },
+    ),
+    "kept-hold": Plant(
+        "the last hold of a node stays stored",
+        {"dra_operator.roles.scheduler.hold_writer.HoldWriter._replace": _never_delete_holds},
+    ),
+    "kept-machine": Plant(
+        "the provider reports a machine as deleted, and leaves it running",
+        {"dra_operator.roles.kwok.writer.KwokWriter.delete_node": _nothing_later},
+    ),
+}

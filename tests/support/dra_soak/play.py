@@ -1,0 +1,124 @@
+"""Plays one seed: work under faults, then the wait for all that fits, and then the wait for an empty cluster."""
+
+import asyncio
+import traceback
+from collections import Counter
+from collections.abc import Callable, Iterable
+from itertools import groupby
+from random import Random
+from typing import NamedTuple
+
+from dra_apiserver.server import MemoryServer
+from dra_histories.checker import events as ev
+from dra_histories.failures import told
+from dra_histories.plans import Step
+from dra_soak.checker.loose_ends import idle_jobs, leftovers
+from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.network import Network
+from dra_soak.outside import SoakOutside
+from dra_soak.plans import SoakPlan
+from dra_soak.stored import Stored
+from dra_soak.storms import Storms
+from dra_soak.virtual_loop import VirtualLoop
+from dra_soak.world import SoakWorld
+
+LOOK_SECONDS = 10.0
+QUIET_SECONDS = 120.0
+"""A cluster is at rest after so long without an event, if no loose end is left."""
+BOUND_SECONDS = 1800.0
+"""So long after the last fault or step it must be: a Job backs off for 10 minutes, an InstanceType for 5, then 10."""
+
+
+class Outcome(NamedTuple):
+    """`digest` is of every request with its time: a replay must have the same."""
+
+    seed: int
+    violation: ev.Violation | None
+    counts: Counter
+    seconds_to_rest: float
+    digest: int
+    history: ev.History
+    log: list[str]
+    """The last lines of both replicas."""
+
+
+def play(plan: SoakPlan, on_change: Callable | None = None) -> Outcome:
+    """Return what came of the plan. `on_change` is called with the time and each change that the server stores."""
+    return _Game(plan, on_change).play()
+
+
+def story(history: ev.History) -> list[str]:
+    """Return a line for what happens at once."""
+    runs = groupby(history, key=lambda entry: (entry[0], type(entry[1])))
+    return [f"{time:9.3f}s {kind.__name__:9} {', '.join(told(one) for _, one in run)}" for (time, kind), run in runs]
+
+
+class _Game:
+    def __init__(self, plan: SoakPlan, on_change: Callable | None) -> None:
+        self._plan, self._on_change = plan, on_change
+        self._counts, self._seconds_to_rest = Counter(), 0.0
+        self._loop, ids = VirtualLoop(), Random(f"uids {plan.seed}")
+        server = MemoryServer(self._loop.wall_time, lambda: f"{ids.getrandbits(48):012x}")
+        stored = Stored(server, self._loop.wall_time)
+        self._world = SoakWorld(self._loop, stored, Random(f"world {plan.seed}"), plan.sharing)
+        self._checker = SoakChecker(self._world, self._counts)
+        if on_change:
+            server.store.listeners.append(lambda change: on_change(self._loop.now, change))
+        self._network = Network(server, self._loop)
+        self._outside = SoakOutside(self._world, plan)
+        self._storms = Storms(self._world, self._network, plan, self._checker)
+
+    def play(self) -> Outcome:
+        try:
+            self._loop.run(self._all_phases())
+        except Exception:  # noqa: BLE001  the story up to here tells why
+            self._checker.broken("crash", traceback.format_exc(limit=-6).strip())
+        return self._outcome()
+
+    async def _all_phases(self) -> None:
+        plan, world, checker = self._plan, self._world, self._checker
+        for step in plan.steps:
+            world.after(step.time, self._outside.act, step)
+        last = max((one.time + one.number for one in plan.steps), default=0)
+        while world.now <= max(last, self._storms.ends_at) and not checker.violation:
+            await self._look()
+        self._seconds_to_rest = await self._until_none(self._unsettled)
+        for wish in () if checker.violation else plan.wishes:
+            self._outside.act(Step(0, "cancel", wish.name))
+        await self._look()
+        await self._until_none(lambda: [*checker.loose, *leftovers(world.stored)])
+
+    async def _look(self) -> None:
+        await asyncio.sleep(LOOK_SECONDS)
+        if not self._checker.violation:
+            self._storms.look()
+            self._checker.look()
+
+    async def _until_none(self, complaints: Callable[[], Iterable[tuple[str, str]]]) -> float:
+        """Return after how many seconds there was no complaint."""
+        began = self._world.now
+        while not self._checker.violation and (first := next(iter(complaints()), None)):
+            if self._world.now > began + BOUND_SECONDS:
+                self._checker.broken(*first)
+            await self._look()
+        return self._world.now - began
+
+    def _unsettled(self) -> Iterable[tuple[str, str]]:
+        world = self._world
+        if world.now < world.history[-1][0] + QUIET_SECONDS:
+            yield "rest", "the cluster is still changing"
+        yield from self._checker.loose
+        yield from idle_jobs(world.stored, world.books, self._plan.sharing)
+        if any(world.now < one.waits_until for one in world.books.gangs.values()):
+            yield "rest", "a Job still backs off"
+
+    def _outcome(self) -> Outcome:
+        world, violation = self._world, self._checker.violation
+        end = violation.time if violation else world.now
+        history = [one for one in world.history if one[0] <= end]
+        counts = self._counts + self._storms.counts
+        counts.update(f"evicted: {one.reason}" for _, one in history if isinstance(one, ev.Evicted))
+        counts.update(f"step: {one.verb}" for one in self._plan.steps if one.time <= end)
+        counts["hours"] = end / 3600
+        log = sorted((line for one in self._storms.replicas for line in one.log), key=lambda line: float(line[:12]))
+        return Outcome(self._plan.seed, violation, counts, self._seconds_to_rest, self._network.digest, history, log)

@@ -1,0 +1,103 @@
+"""The API server as the world and the checker use it: no faults, no lag, and kinds by their names in manifests."""
+
+import time
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping
+
+from dra_apiserver.object_store import StoredChange, key_of, with_metadata
+from dra_apiserver.served_kinds import custom_kind
+from dra_apiserver.server import MemoryServer
+
+JSON, MERGE_PATCH = "application/json", "application/merge-patch+json"
+WORKLOAD_KINDS = {
+    "JobSet": "jobset.x-k8s.io/v1alpha2",
+    "LeaderWorkerSet": "leaderworkerset.x-k8s.io/v1",
+    "RayCluster": "ray.io/v1",
+    "MPIJob": "kubeflow.org/v2beta1",
+}
+Listener = Callable[[dict | None, dict | None], None]
+
+
+class Stored:
+    """`is_ours` tells a listener that the change is the world's, and not the operator's."""
+
+    def __init__(self, server: MemoryServer, clock: Callable[[], float]) -> None:
+        self.server, self.clock = server, clock
+        self.is_ours = False
+        for kind, api_version in WORKLOAD_KINDS.items():
+            server.serve(custom_kind(api_version, kind))
+        # Of two kinds with one name, the first counts: PodGroup is KAI's.
+        self._objects = {one.kind: server.objects(name) for name, one in reversed(server.kinds.items())}
+        self._listeners: dict[str, list[Listener]] = defaultdict(list)
+        server.store.listeners.append(self._changed)
+
+    def listen(self, kind: str, listener: Listener) -> None:
+        """Call the listener with the object before and after each change."""
+        self._listeners[kind].append(listener)
+
+    def timestamp(self) -> str:
+        return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.clock()))
+
+    def of(self, kind: str) -> Mapping[tuple[str, str], dict]:
+        return self._objects[kind]
+
+    def get(self, kind: str, namespace: str, name: str) -> dict | None:
+        return self._objects[kind].get((namespace, name))
+
+    def running_pods(self) -> Iterator[dict]:
+        """Yield the pods whose containers may run."""
+        return (one for one in self.of("Pod").values() if one["spec"].get("nodeName") and not is_finished(one))
+
+    def claims_of(self, pod: dict) -> list[dict | None]:
+        return [self.get("ResourceClaim", pod["metadata"]["namespace"], name) for name in claim_names(pod)]
+
+    def create(self, raw: dict) -> dict:
+        return self._call("POST", self.server.path_of(raw).rpartition("/")[0], raw)
+
+    def put(self, raw: dict) -> dict:
+        """Create or replace an object, with its status if it has one."""
+        path, stored = self.server.path_of(raw), self.get(raw["kind"], *key_of(raw))
+        if stored is None:
+            stored = self.create(raw)
+        else:
+            own = {name: stored["metadata"][name] for name in ("uid", "resourceVersion")}
+            stored = self._call("PUT", path, {**raw, "metadata": stored["metadata"] | raw["metadata"] | own})
+        if "status" in raw and stored.get("status") != raw["status"]:
+            stored = self._call("PUT", f"{path}/status", with_metadata(raw, **stored["metadata"]))
+        return stored
+
+    def patch(self, raw: dict, patch: dict, subresource: str = "") -> None:
+        self._call("PATCH", f"{self.server.path_of(raw)}/{subresource}".rstrip("/"), patch, MERGE_PATCH)
+
+    def delete(self, raw: dict, grace: int | None = None) -> None:
+        if self.get(raw["kind"], *key_of(raw)):
+            self._call("DELETE", self.server.path_of(raw), None if grace is None else {"gracePeriodSeconds": grace})
+
+    def _call(self, method: str, path: str, body: dict | None, content_type: str = JSON) -> dict:
+        self.is_ours = True
+        try:
+            return self.server.call(method, path, body, content_type)
+        finally:
+            self.is_ours = False
+
+    def _changed(self, change: StoredChange) -> None:
+        for listener in self._listeners[change.kind.kind]:
+            listener(change.before, change.after)
+
+
+def is_finished(pod: dict) -> bool:
+    return pod["status"].get("phase") in {"Succeeded", "Failed"}
+
+
+def claim_names(pod: dict) -> list[str]:
+    """Return the claims that kubelet prepares for the pod. One that does not exist yet has an empty name."""
+    status = pod["status"]
+    made = {one["name"]: one["resourceClaimName"] for one in status.get("resourceClaimStatuses", ())}
+    names = [one.get("resourceClaimName") or made.get(one["name"], "") for one in pod["spec"].get("resourceClaims", ())]
+    special = status.get("extendedResourceClaimStatus")
+    return [*names, special["resourceClaimName"]] if special else names
+
+
+def devices_of(claim: dict) -> list[tuple[str, str, str]]:
+    results = claim.get("status", {}).get("allocation", {}).get("devices", {}).get("results", ())
+    return [(one["driver"], one["pool"], one["device"]) for one in results]

@@ -1,0 +1,84 @@
+"""Runs two replicas of the operator, and lets the storms and blows of a plan befall them."""
+
+from collections import Counter
+from functools import partial
+from random import Random
+
+from dra_histories.checker import events as ev
+from dra_histories.manifests import FAULT
+from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.network import NO_FAULTS, FaultRates, Network
+from dra_soak.plans import Blow, SoakPlan, Storm
+from dra_soak.replica import GRACE_SECONDS, Replica
+from dra_soak.world import SoakWorld
+
+ENVIRONMENT = {"DRA_FAULT_TAINTS": FAULT, "DRA_REGISTRATION_TIMEOUT_SECONDS": "120"}
+AIMING_SECONDS = 30.0
+"""If the write that a blow waits for has not come by then, it hits any replica."""
+
+
+class Storms:
+    def __init__(self, world: SoakWorld, network: Network, plan: SoakPlan, checker: SoakChecker) -> None:
+        self._world, self._checker, self._dice = world, checker, Random(f"storms {plan.seed}")
+        self.replicas = [Replica(network, name, self._dice, ENVIRONMENT | dict(plan.settings)) for name in ("a", "b")]
+        self.ends_at = max((one.time + AIMING_SECONDS for one in plan.blows), default=0.0)
+        """When the last fault is over, as far as that is known yet."""
+        self._aimed: dict[Blow, int] = {}
+        """The writes that each blow still lets pass."""
+        for replica in self.replicas:
+            replica.before_write = replica.after_write = partial(self._writes, replica)
+            world.after(self._dice.uniform(0, 3), replica.start)
+        for storm in plan.storms:
+            self.ends_at = max(self.ends_at, storm.time + storm.seconds)
+            world.after(storm.time, self._begin, storm)
+        for blow in plan.blows:
+            world.after(blow.time, self._aimed.__setitem__, blow, blow.write)
+            world.after(blow.time + AIMING_SECONDS, self._hit, blow, self._dice.choice(self.replicas))
+
+    @property
+    def counts(self) -> Counter:
+        return Counter(
+            {f"fault: {name}": n for name, n in sum((one.counts for one in self.replicas), Counter()).items()}
+        )
+
+    def look(self) -> None:
+        """Report a process that has failed by itself."""
+        for replica in self.replicas:
+            for failure in replica.failures:
+                self._checker.broken("crash", f"replica {replica.name}: {failure.strip()}")
+
+    def _trouble(self, verb: str, text: str, seconds: float) -> None:
+        self._world.note(ev.Acted(verb, text))
+        self._checker.trouble.add(self._world.now, seconds)
+        self.ends_at = max(self.ends_at, self._world.now + seconds)
+
+    def _begin(self, storm: Storm) -> None:
+        self._trouble("storm", f"for {storm.seconds:g}s: {storm.rate:.0%} {' '.join(storm.faults)}", storm.seconds)
+        rates = FaultRates(**dict.fromkeys(storm.faults, storm.rate / min(len(storm.faults), 6)))
+        for replica in self.replicas:
+            replica.rates = rates
+            self._world.after(storm.seconds, setattr, replica, "rates", NO_FAULTS)
+
+    def _writes(self, replica: Replica, _: str, path: str) -> None:
+        """Count a write, once when it is sent and once when it is stored."""
+        if self._aimed and "/leases" not in path and "/events" not in path:
+            for blow in list(self._aimed):
+                self._aimed[blow] -= 1
+                if self._aimed[blow] < 0:
+                    self._hit(blow, replica)
+
+    def _hit(self, blow: Blow, replica: Replica) -> None:
+        if self._aimed.pop(blow, None) is None or not replica.is_running:
+            return
+        seconds = abs(blow.seconds) + GRACE_SECONDS * (blow.verb == "stop")
+        leads = " ".join(sorted(replica.leads)) or "nothing"
+        self._trouble(blow.verb, f"{replica.name} for {blow.seconds:g}s, which leads {leads}", seconds)
+        match blow.verb:
+            case "skew":
+                replica.skew(blow.seconds, 1 + blow.seconds / 100)
+            case "pause" | "cut_off":
+                getattr(replica, blow.verb)(blow.seconds)
+            case _:
+                getattr(replica, blow.verb)()
+                self._world.after(blow.seconds, replica.start)
+                self._world.after(seconds + 1, replica.start)

@@ -1,0 +1,230 @@
+"""What surrounds the operator in a soak: kubelets, drivers and the pod collector, on the API server in memory.
+
+To the controllers of `dra_histories` it is what their own `World` is, and it writes the same history.
+"""
+
+from collections.abc import Callable
+from random import Random
+
+from dra_apiserver.object_store import key_of
+from dra_histories.checker import events as ev
+from dra_histories.checker.books import Books
+from dra_histories.manifests import DRIVER, RACK, classes, node_objects
+from dra_histories.world import LivePod
+from dra_soak.claim_controller import ClaimController
+from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, fabric, shared_claim
+from dra_soak.stored import Stored, devices_of, is_finished
+from dra_soak.virtual_loop import VirtualLoop
+
+LAGS = (0.002, 0.002, 0.02, 0.3, 2.0)
+"""Seconds after which a kubelet or the claim controller acts on a change."""
+ORPHAN_SECONDS = 20.0
+"""After so long the pod collector removes a pod that was bound to a node that does not exist."""
+
+
+class SoakWorld:
+    """`evicted` is called for a pod that the operator has begun to end, before the history has that."""
+
+    def __init__(self, loop: VirtualLoop, stored: Stored, dice: Random, sharing: tuple[str, ...] = ()) -> None:
+        self.stored, self._dice, self._sharing = stored, dice, sharing
+        self._loop = loop
+        self.history: ev.History = []
+        self.books = Books()
+        self.pods: dict[str, LivePod] = {}
+        """Those that have not finished."""
+        self.racks: dict[str, str] = {}
+        self.evicted: Callable[[dict], ev.Evicted] = lambda raw: ev.Evicted(raw["metadata"]["name"], "")
+        self._uids: dict[LivePod, str] = {}
+        self._saved: dict[tuple[str, str, str], dict] = {}
+        self._nodes: dict[str, ev.NodeSet] = {}
+        """Those that exist and are no machines of the NodePool."""
+        self._generations: dict[str, int] = {}
+        self._without_driver: set[str] = set()
+        stored.listen("Pod", self._pod_changed)
+        stored.listen("Node", self._node_changed)
+        ClaimController(stored, self.soon)
+        for raw in (*classes(), *fabric()):
+            self.save(raw)
+
+    @property
+    def now(self) -> float:
+        return self._loop.now
+
+    def note(self, event: ev.Event) -> None:
+        self.books.now = self.now
+        self.history.append((self.books.now, event))
+        self.books.add(event)
+
+    def after(self, seconds: float, action: Callable, *arguments) -> None:
+        self._loop.call_later(seconds, action, *arguments)
+
+    def soon(self, action: Callable, *arguments) -> None:
+        self.after(self._dice.choice(LAGS), action, *arguments)
+
+    def save(self, raw: dict) -> dict:
+        """Create an object, or write what has changed since it was last saved; return it as it is stored."""
+        key = raw["kind"], *key_of(raw)
+        before, stored = self._saved.get(key), self.stored.get(*key)
+        self._saved[key] = raw
+        # The Eviction API writes the status of a budget, too.
+        if stored is None or raw != before or raw["kind"] == "PodDisruptionBudget":
+            return self.stored.put(raw)
+        return stored
+
+    def drop(self, raw: dict) -> None:
+        self._saved.pop((raw["kind"], *key_of(raw)), None)
+        self.stored.delete(raw)
+
+    def drop_workload(self, name: str) -> None:
+        """Delete all that a workload has saved, and its pods that have finished."""
+        for raw in [one for key, one in self._saved.items() if key[2].partition("-")[0] == name]:
+            self.drop(raw)
+        for raw in list(self.stored.of("Pod").values()):
+            if raw["metadata"]["labels"]["app"] == name and is_finished(raw):
+                self.stored.delete(raw, grace=0)
+
+    def set_node(self, node: ev.NodeSet) -> None:
+        self.note(node)
+        self._nodes[node.name], self.racks[node.name] = node, f"r{node.rack}"
+        self.save(node_objects(node)[0])
+        self._publish(node.name)
+
+    def lose_node(self, node: ev.NodeSet) -> None:
+        self.note(node._replace(gpus=0))
+        del self._nodes[node.name]
+        for raw in node_objects(node):
+            self.drop(raw)
+        self._collect_orphans(node.name)
+
+    def restart_driver(self, name: str, seconds: float) -> None:
+        """Delete the node's slices, as a kubelet does at its start, and publish them again later."""
+        if name in self._nodes and name not in self._without_driver:
+            self._without_driver.add(name)
+            for raw in node_objects(self._nodes[name])[1:]:
+                self.drop(raw)
+            self.after(seconds, self._driver_is_back, name)
+
+    def create(self, pod: LivePod, raw: dict) -> dict:
+        if (workload := pod.made.workload) in self._sharing:
+            claim = self.save(shared_claim(workload, pod.key.namespace))
+            entry = {"name": "link", "resourceClaimName": claim["metadata"]["name"]}
+            raw["spec"]["resourceClaims"] = [*raw["spec"].get("resourceClaims", ()), entry]
+        self.note(pod.made)
+        created = self.stored.create(raw)
+        self.pods[pod.made.pod], self._uids[pod] = pod, created["metadata"]["uid"]
+        return created
+
+    def delete(self, pod: LivePod) -> None:
+        """Delete a pod gracefully."""
+        if pod.is_active and (raw := self._object(pod)):
+            self.stored.delete(raw)
+
+    def end(self, pod: LivePod, phase: str, *, stays: bool = False) -> None:
+        """End the pod's containers. Its object is removed, unless it `stays`."""
+        if pod.phase:
+            return
+        self._gone(pod, phase)
+        self._report(pod, phase, {"terminated": {"exitCode": int(phase == "Failed")}})
+        if not stays:
+            self.collect(pod)
+
+    def collect(self, pod: LivePod) -> None:
+        """Remove the object of a pod that has finished."""
+        if raw := self._object(pod):
+            self.stored.delete(raw, grace=0)
+
+    def _object(self, pod: LivePod) -> dict | None:
+        raw = self.stored.get("Pod", *pod.key)
+        return raw if raw and raw["metadata"]["uid"] == self._uids[pod] else None
+
+    def _driver_is_back(self, name: str) -> None:
+        self._without_driver.discard(name)
+        self._publish(name)
+
+    def _publish(self, name: str) -> None:
+        if name in self._nodes and name not in self._without_driver:
+            for raw in node_objects(self._nodes[name])[1:]:
+                raw["spec"]["pool"]["generation"] = self._generations[name] = self._generations.get(name, 0) + 1
+                self.save(raw)
+
+    def _node_changed(self, old: dict | None, new: dict | None) -> None:
+        """Write down the machines of the NodePool. One that takes no pods counts as cordoned."""
+        meta, spec = (new or old)["metadata"], (new or old).get("spec", {})
+        if "providerID" not in spec:
+            return
+        name, labels = meta["name"], meta["labels"]
+        is_closed = "karpenter.sh/initialized" not in labels or bool(spec.get("taints"))
+        node = ev.NodeSet(name, MACHINE_GPUS if new else 0, has_dra=True, is_cordoned=is_closed, rack=MACHINE_RACK)
+        self.racks[name] = labels.get(RACK, "")
+        if self.books.nodes.get(name) != node:
+            self.note(node)
+        if new is None:
+            self.after(0, self._collect_orphans, name)
+
+    def _collect_orphans(self, node: str) -> None:
+        for pod in [one for one in self.pods.values() if one.node == node and not self.stored.get("Node", "", node)]:
+            pod.is_disrupted = True
+            self.end(pod, "Failed")
+
+    def _pod_changed(self, old: dict | None, new: dict | None) -> None:
+        meta = (new or old)["metadata"]
+        pod = self.pods.get(meta["name"])
+        if pod is None or self._uids[pod] != meta["uid"]:
+            return
+        if pod.is_active and (new is None or "deletionTimestamp" in meta):
+            self._leaves(pod, old)
+        if new is None:
+            self._gone(pod, "Failed")
+        elif not pod.node and new["spec"].get("nodeName"):
+            self._bound(pod, new)
+        elif pod.is_active and not pod.is_ready and _is_ready(new):
+            pod.is_ready = True
+            pod.owner.wake()
+
+    def _bound(self, pod: LivePod, raw: dict) -> None:
+        pod.node = raw["spec"]["nodeName"]
+        devices = [one for claim in self.stored.claims_of(raw) if claim for one in devices_of(claim)]
+        self.note(ev.Bound(pod.made.pod, pod.node, tuple(name for driver, _, name in devices if driver == DRIVER)))
+        self.soon(self._run, pod, not pod.owner.wish.warm_up)
+        if pod.owner.wish.warm_up:
+            self.after(max(LAGS) + pod.owner.wish.warm_up, self._run, pod, True)  # noqa: FBT003  a timer's argument
+        if not self.stored.get("Node", "", pod.node):
+            self.after(ORPHAN_SECONDS, self._orphan_is_due, pod)
+        pod.owner.wake()
+
+    def _orphan_is_due(self, pod: LivePod) -> None:
+        self._collect_orphans(pod.node)
+        self._run(pod, is_ready=True)
+
+    def _leaves(self, pod: LivePod, raw: dict) -> None:
+        pod.is_disrupted |= not self.stored.is_ours
+        self.note(ev.Deleted(pod.made.pod) if self.stored.is_ours else self.evicted(raw))
+        pod.left_at, pod.is_ready = self.now, False
+        # On a machine of the NodePool, the role `kwok` is the kubelet.
+        if pod.node in self._nodes:
+            self.after(pod.owner.wish.linger, self.end, pod, "Failed")
+        pod.owner.wake()
+
+    def _gone(self, pod: LivePod, phase: str) -> None:
+        pod.phase, pod.left_at, pod.is_ready = phase, min(pod.left_at, self.now), False
+        del self.pods[pod.made.pod]
+        self.note(ev.Gone(pod.made.pod))
+        pod.owner.wake()
+
+    def _run(self, pod: LivePod, is_ready: bool) -> None:  # noqa: FBT001  a timer's argument
+        if pod.is_active and not pod.is_ready and pod.node in self._nodes:
+            self._report(pod, "Running", {"running": {}}, is_ready=is_ready)
+
+    def _report(self, pod: LivePod, phase: str, state: dict, *, is_ready: bool = False) -> None:
+        if (raw := self._object(pod)) is None:
+            return
+        before, now = raw.get("status", {}), self.stored.timestamp()
+        conditions = [one for one in before.get("conditions", ()) if one["type"] != "Ready"]
+        conditions.append({"type": "Ready", "status": str(is_ready), "lastTransitionTime": now})
+        status = {"phase": phase, "conditions": conditions, "startTime": before.get("startTime", now)}
+        status["containerStatuses"] = [{"name": "main", "ready": is_ready, "state": state}]
+        self.stored.patch(raw, {"status": status}, "status")
+
+
+def _is_ready(pod: dict) -> bool:
+    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
