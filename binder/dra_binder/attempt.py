@@ -28,6 +28,8 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 
 WAITING_FOR_GANG = "waiting for the other members of the gang"
+QUIET_SECONDS = 5.0
+"""A shorter wait at the barrier is not worth a write: the phase `Prepared` only tells people what a pod waits for."""
 
 
 class BindAttempt:
@@ -94,12 +96,14 @@ class BindAttempt:
         if member is None or member.size == 1 or member.is_committed:
             return None
         progress.since = progress.since or self.ports.clock.now()
-        if progress.waits_for != WAITING_FOR_GANG:
+        if progress.waits_for not in {"", WAITING_FOR_GANG}:
+            # What the status says is waited for has come.
             await progress.write_status(PREPARED, WAITING_FOR_GANG)
             progress.waits_for = WAITING_FOR_GANG
-        return await progress.wait_while(lambda: self._seconds_at_barrier(plan, member), self._keys(plan))
+        quiet_until = self.ports.clock.elapsed() + QUIET_SECONDS
+        return await progress.wait_while(lambda: self._seconds_at_barrier(plan, member, quiet_until), self._keys(plan))
 
-    async def _seconds_at_barrier(self, plan: Plan, member: Member) -> float | GiveUp | None:
+    async def _seconds_at_barrier(self, plan: Plan, member: Member, quiet_until: float) -> float | GiveUp | None:
         """The wait ends because every other member has its own limits. What was prepared must hold meanwhile."""
         lost = await self._readiness(plan)
         if lost is not None:
@@ -107,7 +111,14 @@ class BindAttempt:
         conflict = find_conflict(self.progress.claims, self.ports.view, self.progress.settings.scheduler_names)
         if conflict is not None and conflict.is_lost:
             return GiveUp(f"{conflict}, which has precedence")
-        return None if member.arrive() else RECHECK_SECONDS
+        if member.arrive():
+            return None
+        if not self.progress.waits_for:
+            if (left := quiet_until - self.ports.clock.elapsed()) > 0:
+                return left
+            self.progress.waits_for = WAITING_FOR_GANG
+            await self.progress.record(WAITING_FOR_GANG, PREPARED)
+        return RECHECK_SECONDS
 
     def _keys(self, plan: Plan) -> set[ObjectKey]:
         return plan.volume_keys | {claim.key for claim in self.progress.claims}

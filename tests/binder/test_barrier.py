@@ -1,6 +1,5 @@
 """A gang is bound as a whole or not at all, whatever happens to whichever write."""
 
-from collections import Counter
 from collections.abc import Callable
 from string import ascii_lowercase
 
@@ -9,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, special
-from dra_scheduling.model.bindrequests import FAILED, PREPARED, SUCCEEDED, BindGang, BindRequest, GroupClaims
+from dra_scheduling.model.bindrequests import FAILED, PENDING, PREPARED, SUCCEEDED, BindGang, BindRequest, GroupClaims
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
@@ -43,9 +42,9 @@ def assert_none(world: GangWorld) -> None:
     assert (world.bound(), world.held()) == ("", []), world.server.writes
 
 
-def with_slow_member() -> GangWorld:
+def with_slow_member(*rules: FaultRule) -> GangWorld:
     """The device of member c never gets ready."""
-    world, wanted = GangWorld(), special("gpu-c")
+    world, wanted = GangWorld(*rules), special("gpu-c")
     results = tuple(replace(one, binding_conditions=("Attached",)) for one in wanted.allocation.devices.results)
     slow = replace(wanted.allocation, devices=replace(wanted.allocation.devices, results=results))
     world.add_member("a", THREE)
@@ -56,23 +55,36 @@ def with_slow_member() -> GangWorld:
 
 def test_all_members_are_prepared_before_the_first_binding() -> None:
     """U25 of kube-scheduler's tables, with the barrier in place of Permit."""
-    world, phases = GangWorld(), []
-    world.add_gang("abc")
-    world.server.after_write = lambda _: phases.append(world.phases()) if world.bound() else None
+    world = run()
 
-    world.finish()
-
-    assert phases[0] == {PREPARED}
+    assert set(world.verbs()[world.verbs().index(BINDING) :]) == {BINDING, "patch bindrequests/status"}
     assert_whole(world)
 
 
-def test_the_barrier_costs_one_status_write_per_member() -> None:
-    alone = GangWorld()
-    for name in "abc":
-        alone.add_member(name, None)
-    alone.finish()
+def test_members_that_wait_for_some_seconds_say_so() -> None:
+    world, phases = with_slow_member(), []
+    world.server.later += [(second, lambda: phases.append(world.phases())) for second in (4.0, 6.0)]
 
-    assert Counter(run().verbs()) - Counter(alone.verbs()) == {"patch bindrequests/status": 3}
+    world.finish()
+
+    assert phases == [{"", PENDING}, {PREPARED, PENDING}]
+
+
+@pytest.mark.parametrize("crash", CRASHES)
+def test_a_crash_at_any_write_of_a_gang_that_waits_in_vain_leaves_nothing(crash: Fault) -> None:
+    undisturbed = with_slow_member()
+    undisturbed.finish()
+    for write in writes_of(undisturbed):
+        world = with_slow_member(FaultRule(fault=crash, write=write))
+
+        world.finish()
+
+        assert_none(world)
+        assert world.phases() == {FAILED}
+
+
+def test_the_barrier_costs_no_status_write() -> None:
+    assert run().verbs().count("patch bindrequests/status") == len("abc")
 
 
 def test_a_gang_of_26_is_bound_with_one_slot_and_without_a_pause() -> None:

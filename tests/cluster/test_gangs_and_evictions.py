@@ -4,9 +4,9 @@ import dataclasses
 import os
 import re
 import subprocess
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import nullcontext
+from functools import partial
 from itertools import groupby
 from pathlib import Path
 
@@ -141,14 +141,17 @@ def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Apart, worl
     apart.proxy.disturb(BINDING, hold.before())
     add_gang(world, names="abc", devices=0)
     hold.reached()
-    phases = Counter(map(phase_of, world.api.items(BIND_REQUESTS, namespace=world.namespace)))
-    assert (phases["Prepared"], world.bound_pods()) == (2, [])
+    requests = partial(world.api.items, BIND_REQUESTS, namespace=world.namespace)
+    wait_until(lambda: "Prepared" in map(phase_of, requests()), "the other member to say that it waits")
+    assert world.bound_pods() == []
 
     hold.release()
 
     assert_bound(world, "abc")
-    statuses = Match(method="PATCH", path=f"{world.namespace}/bindrequests/./status")
-    wait_until(lambda: len(apart.proxy.writes(statuses)) == 2 + 3, "one status write more for each of the minimum")
+    versions = {
+        name: int(world.api.get(PODS, name, namespace=world.namespace)["metadata"]["resourceVersion"]) for name in "abc"
+    }
+    assert versions["c"] > min(versions["a"], versions["b"])
 
 
 @pytest.mark.parametrize(
@@ -591,11 +594,12 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
             one["metadata"]["name"]: phase_of(one) for one in world.api.items(BIND_REQUESTS, namespace=world.namespace)
         }
         if world.node_of("a") or world.node_of("b"):
-            assert {phases["a"], phases["b"]} <= {"Prepared", "Succeeded"}
+            pods = (world.api.get(PODS, name, namespace=world.namespace) for name in "ab")
+            assert all(pod["status"].get("extendedResourceClaimStatus") for pod in pods)
 
     assert_bound(world)
-    # Two evictions and six writes for each member. The status of a promise is written only if it is not replaced first.
-    assert kills >= 14
+    # Two evictions and five writes for each member. The status of a promise is written only if it is not replaced first.
+    assert kills >= 12
 
 
 def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once(

@@ -137,7 +137,7 @@ class BindRequestStatus(Value, frozen=True):
     """How far the binder got. A phase counts only for the generation that it was observed at.
 
     `Pending` waits for devices, volumes or evicted victims: `reason` says for which, `last_attempt_time` since when.
-    `Prepared` is a member of a gang that lacks only its Binding.
+    `Prepared` is a member of a gang that lacks only its Binding, and has waited for some seconds.
     """
 
     phase: str = ""

@@ -85,6 +85,10 @@ class Binding:
             self._ended.pop(value.metadata.uid, None)
             self._suspect([value.pod_uid])
 
+    def is_busy(self) -> bool:
+        """Whether some bind is under way that does not wait for a device, a volume or its gang."""
+        return len(self._tasks) > self._changes.waiting_count
+
     def lead(self) -> None:
         """Take up everything that is unfinished; to be called when this replica becomes the active one."""
         for request in sorted(self._view.bind_requests(), key=lambda one: one.metadata.creation_timestamp):

@@ -24,6 +24,7 @@ from dra_operator.host import monotonic
 from dra_operator.metrics import EVICTIONS
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
+from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
@@ -150,7 +151,7 @@ class BinderRole:
                 volumes=KubeVolumes(patient),
                 pods=KubePods(patient),
                 evictions=KubeEvictions(api),
-                bind_requests=KubeBindRequests(patient),
+                bind_requests=LateSuccesses(KubeBindRequests(patient), self._successes),
                 view=view,
                 clock=SlotClock(slot),
                 changes=SlotChanges(changes, slot),
@@ -173,6 +174,12 @@ class BinderRole:
             may_write=lambda: leadership.is_leading,
             clock=monotonic,
         )
+        self._successes: SuccessWriter = SuccessWriter(
+            KubeBindRequests(api),
+            view.bind_request,
+            is_binding=self._binding.is_busy,
+            may_write=lambda: leadership.is_leading,
+        )
 
     def changed(self, value: KubernetesObject) -> None:
         """Pass an object on."""
@@ -186,12 +193,13 @@ class BinderRole:
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Return what is to run on the event loop."""
-        return (self._binding.run(), self._releases.work(self._release))
+        return (self._binding.run(), self._releases.work(self._release), *self._successes.jobs())
 
     def leadership_changed(self) -> None:
         """Take up what is unfinished, or leave it."""
         if self._leadership.is_leading:
             self._binding.lead()
+            self._successes.lead()
             for pod in filter(releases_of, self._view.pods()):
                 self._releases.add(pod.key)
         else:
@@ -199,7 +207,9 @@ class BinderRole:
 
     async def stop(self, seconds: float) -> None:
         """End what is under way, or leave it to the next start."""
+        end = monotonic() + seconds
         await self._binding.finish(seconds)
+        await self._successes.finish(end - monotonic())
 
     async def _release(self, key: ObjectKey) -> None:
         pod = self._view.pod(key)

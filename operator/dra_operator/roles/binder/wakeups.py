@@ -51,6 +51,11 @@ class ChangeHub:
         """The tasks that wait at this moment."""
         return frozenset(task for task in self._waiting if task is not None)
 
+    @property
+    def waiting_count(self) -> int:
+        """How many they are."""
+        return len(self._waiting)
+
     def changed(self, key: ObjectKey) -> None:
         """Wake who waits for an object of this name, in the order in which they began to wait."""
         for happened in self._happened.get(key, ()):

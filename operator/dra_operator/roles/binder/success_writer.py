@@ -1,0 +1,111 @@
+"""Writes the phase `Succeeded` behind the binds that are under way.
+
+It costs the API server more than any other write of a bind, and no pod waits for it: that the pod is bound says the
+same, so whoever finds the BindRequest unfinished after a crash has only this write left to do.
+"""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from typing import NamedTuple
+
+from dra_binder.ports import BindRequests
+from dra_kube.errors import MissingError
+from dra_operator.host import monotonic
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.ids import ObjectKey
+
+WRITERS = 8
+LONGEST_DELAY = 60.0
+LULL_SECONDS = 1.0
+"""Binds of which none has ended for so long are held up by something else than these writes."""
+LOOK_SECONDS = 0.2
+
+
+class _Success(NamedTuple):
+    request: BindRequest
+    status: BindRequestStatus
+    due: float
+
+
+class SuccessWriter:
+    """The successes that are not written yet. `shown` reads the cache; `is_binding` while binds are under way."""
+
+    def __init__(
+        self,
+        requests: BindRequests,
+        shown: Callable[[ObjectKey], BindRequest | None],
+        *,
+        is_binding: Callable[[], bool],
+        may_write: Callable[[], bool],
+    ) -> None:
+        self._requests = requests
+        self._shown = shown
+        self._is_binding = is_binding
+        self._may_write = may_write
+        self._unwritten: dict[ObjectKey, _Success] = {}
+        self._queue: WorkQueue[ObjectKey] = WorkQueue("binding")
+        self._busy_until = 0.0
+
+    def submit(self, request: BindRequest, status: BindRequestStatus) -> None:
+        """Write the status when binds leave room for it, and after `LONGEST_DELAY` in any case."""
+        now = monotonic()
+        self._busy_until = now + LULL_SECONDS
+        self._unwritten[request.key] = _Success(request, status, now + LONGEST_DELAY)
+        self._queue.add(request.key)
+
+    def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
+        """Return what is to run on the event loop."""
+        return tuple(self._queue.work(self._write) for _ in range(WRITERS))
+
+    def lead(self) -> None:
+        """Take up what an earlier term has left: its binds are not run again."""
+        for key in self._unwritten:
+            self._queue.add(key)
+
+    async def finish(self, seconds: float) -> None:
+        """Return when all is written, or after so many seconds; the next leader writes the rest."""
+        end = monotonic() + seconds
+        while self._unwritten and self._may_write() and monotonic() < end:  # noqa: ASYNC110  once in a life
+            await asyncio.sleep(LOOK_SECONDS / 10)
+
+    async def _write(self, key: ObjectKey) -> None:
+        success = self._unwritten.get(key)
+        if success is None:
+            return
+        while self._is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
+            await asyncio.sleep(LOOK_SECONDS)
+        if not self._may_write():
+            return
+        shown = self._shown(key)
+        if shown is not None and _decision(shown) == _decision(success.request) and not shown.has_ended:
+            with suppress(MissingError):
+                await self._requests.patch_status(success.request, success.status)
+        if self._unwritten.get(key) is success:
+            del self._unwritten[key]
+
+
+class LateSuccesses:
+    """`dra_binder.ports.BindRequests` that leaves the phase `Succeeded` to a `SuccessWriter`."""
+
+    __slots__ = ("_requests", "_writer")
+
+    def __init__(self, requests: BindRequests, writer: SuccessWriter) -> None:
+        self._requests = requests
+        self._writer = writer
+
+    async def patch_status(self, request: BindRequest, status: BindRequestStatus) -> None:
+        """Set the status, now or soon."""
+        if status.phase == SUCCEEDED:
+            self._writer.submit(request, status)
+        else:
+            await self._requests.patch_status(request, status)
+
+    async def delete(self, request: BindRequest) -> None:
+        """Delete the object."""
+        await self._requests.delete(request)
+
+
+def _decision(request: BindRequest) -> tuple[str, int]:
+    return request.metadata.uid, request.metadata.generation

@@ -1,0 +1,125 @@
+"""The phase Succeeded gives way to binds, and comes in the end whatever happens to the replica."""
+
+import asyncio
+from collections.abc import Callable
+
+import pytest
+
+from dra_operator.host import HOST, Host
+from dra_operator.roles.binder.success_writer import LONGEST_DELAY, SuccessWriter
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestSpec, BindRequestStatus
+from dra_soak.replica import Replica
+from dra_soak.small_site import SmallSite
+from dra_soak.virtual_loop import VirtualLoop
+
+PODS = 6
+
+
+def phases(site: SmallSite) -> list[str]:
+    return [one.get("status", {}).get("phase", "") for one in site.server.objects("bindrequests").values()]
+
+
+def burst(at_last_binding: Callable[[Replica], None], seconds: float) -> tuple[list[str], list[str]]:
+    """Return the phases when the last of some pods is bound, and so many seconds later."""
+    seen: list[list[str]] = []
+
+    async def story(site: SmallSite) -> None:
+        leader = next(one for one in site.replicas if "binder" in one.leads)
+
+        def written(_: str, path: str) -> None:
+            if path.endswith("/binding") and len(site.bound()) == PODS:
+                seen.append(phases(site))
+                at_last_binding(leader)
+
+        leader.after_write = written
+        for number in range(PODS):
+            site.add_pod(f"p{number}")
+        await asyncio.sleep(seconds)
+        seen.append(phases(site))
+        assert len(set(site.devices())) == PODS
+
+    SmallSite(gpus=PODS, DRA_BIND_CONCURRENCY="1").run(story)
+    return seen[0], seen[-1]
+
+
+@pytest.mark.parametrize(
+    ("event", "seconds"),
+    [(lambda _: None, 3), (Replica.stop, 3), (Replica.kill, 30), (lambda one: one.cut_off(40), 60)],
+    ids=["nothing", "stop", "kill", "cut off"],
+)
+def test_pods_are_bound_first_and_every_success_follows(event: Callable[[Replica], None], seconds: float) -> None:
+    assert burst(event, seconds) == ([""] * PODS, [SUCCEEDED] * PODS)
+
+
+class Busy:
+    """A binder whose binds never end, with a cache of its own."""
+
+    def __init__(self) -> None:
+        self.shown, self.written, self.is_leading = {}, [], True
+        self.writer = SuccessWriter(self, self.shown.get, is_binding=lambda: True, may_write=lambda: self.is_leading)
+
+    async def patch_status(self, request: BindRequest, _: BindRequestStatus) -> None:
+        self.written.append(request.metadata.name)
+
+    def bound(self, name: str) -> None:
+        request = self.show(name, "first")
+        self.writer.submit(request, BindRequestStatus(SUCCEEDED))
+
+    def show(self, name: str, uid: str) -> BindRequest:
+        request = BindRequest(ObjectMeta(name=name, uid=uid), BindRequestSpec(name, "node"))
+        self.shown[request.key] = request
+        return request
+
+
+def play(story: Callable) -> None:
+    loop = VirtualLoop()
+
+    class Clock(Host):
+        monotonic = staticmethod(loop.time)
+
+    async def whole() -> None:
+        HOST.set(Clock())
+        busy = Busy()
+        jobs = [asyncio.create_task(job) for job in busy.writer.jobs()]
+        await story(busy)
+        for job in jobs:
+            job.cancel()
+
+    loop.run(whole())
+
+
+def test_a_stream_of_binds_delays_a_success_by_a_minute_at_most() -> None:
+    async def story(busy: Busy) -> None:
+        for number in range(2 * int(LONGEST_DELAY) + 2):
+            assert number > 2 * LONGEST_DELAY - 2 or not busy.written
+            busy.bound(str(number))
+            await asyncio.sleep(0.5)
+        assert "0" in busy.written
+
+    play(story)
+
+
+def test_a_bind_that_hangs_does_not_hold_successes_back_and_another_request_of_the_name_gets_none() -> None:
+    async def story(busy: Busy) -> None:
+        busy.bound("kept")
+        busy.bound("replaced")
+        busy.show("replaced", "second")
+        await asyncio.sleep(2)
+        assert busy.written == ["kept"]
+
+    play(story)
+
+
+def test_a_success_waits_for_the_next_term_of_its_replica() -> None:
+    async def story(busy: Busy) -> None:
+        busy.bound("a")
+        busy.is_leading = False
+        await asyncio.sleep(2)
+        assert not busy.written
+        busy.is_leading = True
+        busy.writer.lead()
+        await asyncio.sleep(2)
+        assert busy.written == ["a"]
+
+    play(story)
