@@ -111,8 +111,11 @@ class Progress:
             observed_generation=self.request.metadata.generation,
             last_attempt_time=self.since if phase == PENDING else self.ports.clock.now(),
         )
+        shown = self.ports.view.bind_request(self.request.key)
+        # The newest version spares the port a conflict.
+        request = shown if shown is not None and shown.metadata.uid == self.request.metadata.uid else self.request
         with suppress(MissingError):
-            await self.ports.bind_requests.patch_status(self.request, status)
+            await self.ports.bind_requests.patch_status(request, status)
 
     async def _read_pod(self) -> Pod | None:
         key = self.request.pod_key

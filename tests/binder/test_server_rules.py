@@ -300,6 +300,15 @@ async def test_a_pod_that_is_gone_cannot_be_bound(backend: Backend) -> None:
         await backend.pods.bind(gone, NODE)
 
 
+async def test_a_status_does_not_reach_another_bind_request_of_the_name(backend: Backend) -> None:
+    metadata = msgspec.structs.replace(backend.request.metadata, uid="earlier", resource_version="1")
+
+    with pytest.raises(ConflictError):
+        await backend.bind_requests.patch_status(
+            msgspec.structs.replace(backend.request, metadata=metadata), BindRequestStatus(phase=FAILED)
+        )
+
+
 async def test_a_bind_request_takes_status_after_status_and_goes(backend: Backend) -> None:
     status = BindRequestStatus(
         phase=FAILED, reason="no", failed_attempts=1, observed_generation=1, last_attempt_time="2026-01-01T00:00:00Z"

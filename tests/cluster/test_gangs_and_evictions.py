@@ -598,7 +598,7 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
             assert all(pod["status"].get("extendedResourceClaimStatus") for pod in pods)
 
     assert_bound(world)
-    # Two evictions and five writes for each member. The status of a promise is written only if it is not replaced first.
+    # Two evictions and five writes for each member. A promise gets a status only if it is not replaced first.
     assert kills >= 12
 
 

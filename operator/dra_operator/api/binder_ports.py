@@ -169,7 +169,10 @@ class KubeBindRequests:
         self._api = api
 
     async def patch_status(self, request: BindRequest, status: BindRequestStatus) -> None:
-        """Set the status; empty fields are removed."""
+        """Set the status; empty fields are removed.
+
+        The status of a custom resource ignores `metadata.uid`: only the version keeps it off a successor of the name.
+        """
         fields: Json = {
             "phase": status.phase or None,
             "reason": status.reason or None,
@@ -177,8 +180,15 @@ class KubeBindRequests:
             "observedGeneration": status.observed_generation,
             "lastAttemptTime": status.last_attempt_time or None,
         }
-        body: Json = {"metadata": {"uid": request.metadata.uid}, "status": fields}
-        await _patch(self._api, BIND_REQUESTS.object_path(request.key, "status"), body)
+        path, metadata = BIND_REQUESTS.object_path(request.key, "status"), _version(request)
+        try:
+            await _patch(self._api, path, {"metadata": metadata, "status": fields})
+        except ConflictError:
+            stored = (await self._api.request("GET", BIND_REQUESTS.object_path(request.key)))["metadata"]
+            if stored["uid"] != request.metadata.uid:
+                raise
+            metadata["resourceVersion"] = stored["resourceVersion"]
+            await _patch(self._api, path, {"metadata": metadata, "status": fields})
 
     async def delete(self, request: BindRequest) -> None:
         """Delete the object."""

@@ -24,9 +24,13 @@ LOOK_SECONDS = 0.2
 
 
 class _Success(NamedTuple):
-    request: BindRequest
+    uid: str
     status: BindRequestStatus
     due: float
+
+    def is_news_to(self, request: BindRequest) -> bool:
+        meant = (self.uid, self.status.observed_generation)
+        return meant == (request.metadata.uid, request.metadata.generation) and not request.has_ended
 
 
 class SuccessWriter:
@@ -52,7 +56,7 @@ class SuccessWriter:
         """Write the status when binds leave room for it, and after `LONGEST_DELAY` in any case."""
         now = monotonic()
         self._busy_until = now + LULL_SECONDS
-        self._unwritten[request.key] = _Success(request, status, now + LONGEST_DELAY)
+        self._unwritten[request.key] = _Success(request.metadata.uid, status, now + LONGEST_DELAY)
         self._queue.add(request.key)
 
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
@@ -79,9 +83,9 @@ class SuccessWriter:
         if not self._may_write():
             return
         shown = self._shown(key)
-        if shown is not None and _decision(shown) == _decision(success.request) and not shown.has_ended:
+        if shown is not None and success.is_news_to(shown):
             with suppress(MissingError):
-                await self._requests.patch_status(success.request, success.status)
+                await self._requests.patch_status(shown, success.status)
         if self._unwritten.get(key) is success:
             del self._unwritten[key]
 
@@ -105,7 +109,3 @@ class LateSuccesses:
     async def delete(self, request: BindRequest) -> None:
         """Delete the object."""
         await self._requests.delete(request)
-
-
-def _decision(request: BindRequest) -> tuple[str, int]:
-    return request.metadata.uid, request.metadata.generation
