@@ -81,6 +81,7 @@ def test_success_is_told_only_when_there_is_one(world: World, proxy: Proxy) -> N
     begin_bind(world)
     world.bound(POD)
     world.told(POD, "Scheduled")
+    world.ended(POD)
 
     phases = [phase_of(request) for _, request in world.mirror.history(BIND_REQUESTS, world.namespace)]
     bound = next(pod for _, pod in world.mirror.history(PODS, world.namespace) if pod["spec"].get("nodeName"))
