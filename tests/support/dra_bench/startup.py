@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 import msgspec
 
@@ -16,19 +16,9 @@ from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
 
 NODES = 5_000
+PODS_PER_NODE = 4
 LOOK_SECONDS = 0.1
 WITHIN_SECONDS = 300.0
-
-
-class Population(msgspec.Struct, frozen=True):
-    """The pods that run: how many on each node, and the pod of a number on a node."""
-
-    per_node: int
-    pod: Callable[[int, str], world.Json]
-
-
-PLAIN = Population(4, world.running_pod)
-WITH_TERMS = Population(10, world.pod_with_terms)
 
 
 class StartUp(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -42,23 +32,21 @@ class StartUp(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     peak_mib: float
 
 
-def measure(population: Population, say: Say, size: int = NODES) -> list[StartUp]:
+def measure(say: Say, size: int = NODES) -> list[StartUp]:
     """Measure a start beside `size` nodes and their pods, one of which waits for a device."""
     with ControlPlane() as plane:
         install(plane.client(), DEVELOPMENT)
         with operator(plane, "dra-operator", account="dra-scheduler") as running:
-            return [asyncio.run(_measure(plane, running, population, size, say))]
+            return [asyncio.run(_measure(plane, running, size, say))]
 
 
-async def _measure(
-    plane: ControlPlane, running: RunningOperator, population: Population, nodes: int, say: Say
-) -> StartUp:
-    pods = nodes * population.per_node
+async def _measure(plane: ControlPlane, running: RunningOperator, nodes: int, say: Say) -> StartUp:
+    pods = nodes * PODS_PER_NODE
     async with Load(plane) as load:
         say(f"creating {nodes:,} nodes and slices and {pods:,} pods (a minute or two)")
         await load.create([world.namespace()])
         await load.create(world.cluster(nodes))
-        await load.create(population.pod(number, world.node_name(number % nodes)) for number in range(pods))
+        await load.create(world.running_pod(number, world.node_name(number % nodes)) for number in range(pods))
         await load.create([world.pod(0, "dra-scheduler", "extended")])
         async with load.bound_pods() as bound:
             await bound.until(pods, WITHIN_SECONDS)

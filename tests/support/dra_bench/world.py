@@ -15,8 +15,6 @@ TEMPLATE = "one-gpu"
 NAMESPACE = "bench"
 DEVICES = 8
 ZONES = 3
-REPLICAS = 50
-"""So many running pods with affinity terms belong to one application."""
 TOLERATION = {"key": "node.kubernetes.io/not-ready", "operator": "Exists", "effect": "NoExecute"}
 SAME_APP = {"labelSelector": {"matchLabels": APP}}
 BY_ZONE = {**SAME_APP, "topologyKey": ZONE, "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}
@@ -117,21 +115,6 @@ def running_pod(number: int, node_: str) -> Json:
     container = body["spec"]["containers"][0]
     container["env"] = [{"name": f"SETTING_{index}", "value": "a value of some length"} for index in range(20)]
     container["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
-    return body
-
-
-def pod_with_terms(number: int, node_: str) -> Json:
-    """A running pod that avoids the nodes of its application's other pods, and prefers their zones."""
-    body = running_pod(number, node_)
-    labels = {"app.kubernetes.io/instance": f"service-{number // REPLICAS}"}
-    body["metadata"]["labels"] |= labels
-    by_host, by_zone = (
-        {"labelSelector": {"matchLabels": labels}, "topologyKey": key} for key in (manifests.HOSTNAME, ZONE)
-    )
-    body["spec"]["affinity"] = {
-        "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [by_host]},
-        "podAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "podAffinityTerm": by_zone}]},
-    }
     return body
 
 

@@ -1,10 +1,18 @@
-"""Objects as they come to be in old clusters: stored by a server that let pass what today's would refuse."""
+"""Writes past the API server: what an old server let pass and today's would refuse, and more than it takes in time."""
 
 import base64
-import json
+import re
 import urllib.request
+from collections.abc import Container, Iterable
+
+import orjson
 
 from dra_controlplane.client import Json
+
+DIGITS = 4
+PUTS = 128
+"""The most that etcd takes in one transaction."""
+UID = re.compile(rb"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
 def overwrite(etcd_url: str, path: str, before: str, after: str) -> None:
@@ -25,10 +33,36 @@ def overwrite(etcd_url: str, path: str, before: str, after: str) -> None:
     _ask(etcd_url, "put", {"key": _encoded(key), "value": _encoded(value.replace(before.encode(), after.encode()))})
 
 
+def multiply(etcd_url: str, mark: str, numbers: Iterable[int], shared: Container[str] = ()) -> None:
+    """Stores a copy for each number of every object but Events that has the mark in its namespace or name.
+
+    The number replaces the last digits of the mark, and those of every UID that is not `shared`. No length changes, so
+    this also works on objects that are stored as protocol buffers.
+    """
+    everything = _ask(etcd_url, "range", {"key": _encoded(b"/registry/"), "range_end": _encoded(b"/registry0")})
+    stored = [(base64.b64decode(one["key"]), base64.b64decode(one["value"])) for one in everything["kvs"]]
+    numbered = re.compile(re.escape(mark.encode()) + b"|" + UID.pattern)
+
+    def pieces(text: bytes) -> list[bytes]:
+        ends = [found.end() for found in numbered.finditer(text) if found[0].decode() not in shared]
+        return [text[start : end - DIGITS] for start, end in zip([0, *ends], [*ends, len(text) + DIGITS], strict=True)]
+
+    patterns = [
+        (pieces(key), pieces(value))
+        for key, value in stored
+        if mark.encode() in key and not key.startswith(b"/registry/events/")
+    ]
+    for number in numbers:
+        digits = b"%0*d" % (DIGITS, number)
+        puts = [{"key": _encoded(digits.join(key)), "value": _encoded(digits.join(value))} for key, value in patterns]
+        for start in range(0, len(puts), PUTS):
+            _ask(etcd_url, "txn", {"success": [{"request_put": put} for put in puts[start : start + PUTS]]})
+
+
 def _ask(etcd_url: str, method: str, body: Json) -> Json:
-    request = urllib.request.Request(f"{etcd_url}/v3/kv/{method}", data=json.dumps(body).encode(), method="POST")  # noqa: S310
-    with urllib.request.urlopen(request, timeout=10) as answer:  # noqa: S310
-        decoded: Json = json.loads(answer.read())
+    request = urllib.request.Request(f"{etcd_url}/v3/kv/{method}", data=orjson.dumps(body), method="POST")  # noqa: S310
+    with urllib.request.urlopen(request, timeout=60) as answer:  # noqa: S310
+        decoded: Json = orjson.loads(answer.read())
         return decoded
 
 

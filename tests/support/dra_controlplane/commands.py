@@ -77,6 +77,7 @@ def etcd_command(programs: Programs, ports: Ports, folder: Path) -> list[str]:
         f"--advertise-client-urls={url}",
         "--listen-peer-urls=http://127.0.0.1:0",
         "--unsafe-no-fsync",
+        f"--quota-backend-bytes={8 * 2**30}",
         "--log-level=warn",
     ]
 

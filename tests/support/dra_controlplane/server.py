@@ -164,14 +164,18 @@ class ControlPlane:
         config = self.kubeconfig_for_user("system:kube-scheduler")
         return self.run("kube-scheduler", scheduler_command(self._programs, config, self.folder, self._gates))
 
+    def end(self, name: str) -> None:
+        """Kills a program, which nothing waits for any more."""
+        self._components.pop(name).kill()
+
     def stop_apiserver(self) -> None:
         """Kills kube-apiserver as a crash would; clients are refused until :meth:`start_apiserver`."""
-        self._components.pop("kube-apiserver").kill()
+        self.end("kube-apiserver")
 
-    def start_apiserver(self) -> None:
+    def start_apiserver(self, seconds: float = READY_SECONDS) -> None:
         """Starts kube-apiserver on its old port and waits until it is ready."""
         self._run_apiserver()
-        self.wait_for("kube-apiserver", self._is_ready, "the API server to be ready")
+        self.wait_for("kube-apiserver", self._is_ready, "the API server to be ready", seconds)
 
     def restart_apiserver(self) -> None:
         """An outage of about two seconds: nothing that was written is lost, every connection is."""
@@ -180,7 +184,7 @@ class ControlPlane:
 
     def restart_controller_manager(self) -> None:
         """Lets the garbage collector learn of new CRDs at once, instead of within 30 seconds."""
-        self._components.pop("kube-controller-manager").kill()
+        self.end("kube-controller-manager")
         self._run_controller_manager()
 
     def server_certificate(self, stem: str) -> tuple[Path, Path]:
@@ -231,7 +235,7 @@ class ControlPlane:
         target = self.folder / f"{user.replace(':', '-')}.kubeconfig"
         return kubeconfig.write_for_certificate(target, url=self.url, ca=self.ca, certificate=certificate, key=key)
 
-    def wait_for(self, name: str, question: Callable[[], bool], what: str) -> None:
+    def wait_for(self, name: str, question: Callable[[], bool], what: str, seconds: float = READY_SECONDS) -> None:
         """Waits for a program to answer. Raises `ControlPlaneError` if it does not, or if any program ends."""
 
         def answer() -> bool:
@@ -241,7 +245,7 @@ class ControlPlane:
             return question()
 
         try:
-            wait_until(answer, what, seconds=READY_SECONDS)
+            wait_until(answer, what, seconds=seconds)
         except TimeoutError as error:
             raise _failure(self._components[name], str(error)) from error
 
