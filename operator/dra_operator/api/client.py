@@ -1,7 +1,7 @@
 """Requests to the API server over one session, with every other end than success as a `dra_kube.errors.ApiError`."""
 
 import asyncio
-from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping
+from collections.abc import AsyncGenerator, Callable, Mapping
 from contextlib import aclosing
 from http import HTTPStatus
 from typing import NamedTuple, Protocol, runtime_checkable
@@ -110,11 +110,13 @@ class HttpApi:
 
         return await retry(send, READS, asyncio.sleep) if method == "GET" else await send()
 
-    async def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
+    async def watch(
+        self, path: str, version: str, *, accept: str = JSON, seconds: int = WATCH_SECONDS
+    ) -> AsyncGenerator[Json]:
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
         action = f"watch {Target.of(path).resource}"
-        query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={WATCH_SECONDS}&resourceVersion={version}"
-        pieces, rest = self._transport.stream(path + query, {"Accept": accept}, WATCH_SECONDS + REQUEST_SECONDS), b""
+        query = f"?watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&resourceVersion={version}"
+        pieces, rest = self._transport.stream(path + query, {"Accept": accept}, seconds + REQUEST_SECONDS), b""
         try:
             async with aclosing(pieces):
                 async for piece in pieces:

@@ -24,6 +24,7 @@ from dra_operator.settings import DEFAULT_NAMESPACE, NodeClaimsMode, Role, Setti
 RENEW_PART = 2 / 3
 RETRY_PART = 2 / 15
 RELEASE_SECONDS = 5.0
+MARGIN_SECONDS = 0.01
 
 _log = log("leader")
 
@@ -142,7 +143,7 @@ class Election:
                     self._leadership.take(until=started + self._seconds * RENEW_PART)
                 else:
                     self._leadership.step_back()
-            await asyncio.sleep(self._seconds * RETRY_PART)
+            await asyncio.sleep(self._pause())
             if not self._leadership.is_leading:
                 self._leadership.step_back()
 
@@ -157,6 +158,16 @@ class Election:
                     pass
         except (ApiError, TimeoutError) as error:
             self._log.warning("could not release the lease", error=str(error) or "no answer")
+
+    def _pause(self) -> float:
+        """Return the seconds until the next attempt: fewer if another's Lease ends before."""
+        pause = self._seconds * RETRY_PART
+        left = self._free_at() - self._clock()
+        return min(pause, left + MARGIN_SECONDS) if left > 0 else pause
+
+    def _free_at(self) -> float:
+        seen = self._seen
+        return -math.inf if seen is None else seen.since + float(seen.spec.get("leaseDurationSeconds") or self._seconds)
 
     def _failed(self, error: ApiError | TimeoutError) -> None:
         if not isinstance(error, _NoPlaceError):
@@ -200,7 +211,7 @@ class Election:
         now = self._clock()
         if self._seen is None or self._seen.spec != spec:
             self._seen = Seen(spec, now)
-        return now - self._seen.since > float(spec.get("leaseDurationSeconds") or self._seconds)
+        return now > self._free_at()
 
     async def _create(self) -> bool:
         lease = {

@@ -1,7 +1,7 @@
 """Lists and then watches a collection that Kopf cannot: one that comes after the start, or is in another cluster."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator
 from typing import Protocol
 
 from dra_kube.api import JSON, Api, Json
@@ -15,7 +15,7 @@ LISTED = "LISTED"
 class WatchingApi(Api, Protocol):
     """An API server that can be watched."""
 
-    def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
+    def watch(self, path: str, version: str, *, accept: str = JSON, seconds: int = ...) -> AsyncGenerator[Json]:
         """Yield the events of a collection after a resource version, until the server ends. Raises `ApiError`."""
         ...
 

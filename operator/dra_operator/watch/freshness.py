@@ -5,7 +5,7 @@ may be older than what it has.
 """
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from typing import Any
 from urllib.parse import quote
 
@@ -102,7 +102,7 @@ async def list_metadata(api: Api, resource: Resource, selector: str = "") -> Asy
             yield item
 
 
-async def list_pages(api: Api, collection: str, accept: str, selector: str = "") -> AsyncIterator[Json]:
+async def list_pages(api: Api, collection: str, accept: str, selector: str = "") -> AsyncGenerator[Json]:
     """Yield the pages of a list. Raises `ApiError`."""
     path = f"{collection}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
     token = ""

@@ -3,7 +3,7 @@
 import asyncio
 import itertools
 import re
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping
+from collections.abc import AsyncGenerator, Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 import orjson
@@ -102,8 +102,11 @@ class MemoryApi:
             self.learn(answer)
         return answer
 
-    async def watch(self, path: str, version: str, *, accept: str = JSON) -> AsyncIterator[Json]:
-        """Yield the events of a collection, until its version has expired. Raises `ApiError`."""
+    async def watch(self, path: str, version: str, *, accept: str = JSON, seconds: int = 0) -> AsyncGenerator[Json]:
+        """Yield the events of a collection, until its version has expired. Raises `ApiError`.
+
+        With `seconds` it ends as soon as all is told, with a bookmark.
+        """
         watch = self.server.watch(path, version, accept)
         while True:
             news = self._news
@@ -111,6 +114,10 @@ class MemoryApi:
                 yield _copy(event)
                 if event["type"] == "ERROR":
                     return
+            if seconds:
+                if path not in self._mute:
+                    yield watch.bookmark()
+                return
             await news.wait()
 
     def mute(self, *collections: str) -> None:

@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import Callable, Coroutine, Mapping
 from functools import partial
 
-from dra_kube.api import Api
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
@@ -35,6 +34,7 @@ from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, Schedul
 from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.following import WatchingApi
 from dra_scheduling.basics.close_attributes import close_attributes_named
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.autoscaler_demand import AutoscalerDemand
@@ -83,7 +83,7 @@ class SchedulerRole:
         self,
         settings: Settings,
         *,
-        api: Api,
+        api: WatchingApi,
         cache: Cache,
         recorder: Recorder,
         leadership: Leadership,

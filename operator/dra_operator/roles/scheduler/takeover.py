@@ -2,10 +2,11 @@
 
 import asyncio
 from collections.abc import Callable, Iterator
+from contextlib import aclosing, suppress
 from functools import partial
 
 from dra_binder.direct import revoke_bindings
-from dra_kube.api import Api, Json
+from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
 from dra_kube.retry import Backoff, RetryPolicy, retry
@@ -15,7 +16,8 @@ from dra_operator.api_resources import BIND_REQUESTS, NODE_CLAIMS, PODS
 from dra_operator.logs import log
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
-from dra_operator.watch.freshness import list_metadata
+from dra_operator.watch.following import METADATA, WatchingApi
+from dra_operator.watch.freshness import NAMES_ONLY, list_pages
 from dra_operator.watch.session import version_of
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
@@ -25,6 +27,8 @@ VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
 REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
 """Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
 LOOK_SECONDS = 0.02
+BOOKMARK_SECONDS = 3
+"""The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
 
 _log = log("scheduler")
 
@@ -33,7 +37,12 @@ class Takeover:
     """`progress` returns the resource version up to which every change of a kind is in the cache."""
 
     def __init__(
-        self, settings: Settings, api: Api, cache: Cache, leadership: Leadership, progress: Callable[[Kind], int]
+        self,
+        settings: Settings,
+        api: WatchingApi,
+        cache: Cache,
+        leadership: Leadership,
+        progress: Callable[[Kind], int],
     ) -> None:
         self._settings = settings
         self._api = api
@@ -48,8 +57,7 @@ class Takeover:
         if not self._settings.leader_elect:
             # The process has only just listed everything.
             return
-        await self._catch_up(BIND_REQUESTS)
-        await self._catch_up_with_pods()
+        await asyncio.gather(self._catch_up(BIND_REQUESTS), self._catch_up_with_pods())
         if not self._leadership.was_handed_over:
             pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
             if any(await asyncio.gather(*(self._revoke(pods) for _ in range(self._settings.bind_concurrency)))):
@@ -81,15 +89,42 @@ class Takeover:
 
     async def _catch_up(self, resource: Resource, selector: str = "") -> None:
         """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
-
-        async def newest() -> int:
-            if not self._leadership.is_leading:
-                return 0
-            return max([version_of(item) async for item in list_metadata(self._api, resource, selector)], default=0)
-
-        version = await retry(newest, VERSIONS, asyncio.sleep, failed=_list_failed)
+        version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
         while self._leadership.is_leading and self._progress(resource.kind) < version:  # noqa: ASYNC110  once a term
             await asyncio.sleep(LOOK_SECONDS)
+
+    async def _newest(self, resource: Resource, selector: str) -> int:
+        """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
+        if not self._leadership.is_leading:
+            return 0
+        newest, is_first = 0, True
+        async with aclosing(list_pages(self._api, resource.path, NAMES_ONLY, selector)) as pages:
+            async for page in pages:
+                is_long = is_first and (page.get("metadata") or {}).get("continue")
+                if is_long and (changed := await self._last_change(resource, version_of(page))) is not None:
+                    return changed
+                newest, is_first = max([newest, *map(version_of, page.get("items") or ())]), False
+        return newest
+
+    async def _last_change(self, resource: Resource, until: int) -> int | None:
+        """Return the version of the last change up to that of a list, or of the next one; None if that is not known.
+
+        A second watch tells it in two seconds at most, where the rest of the list would take many.
+        """
+        last = self._progress(resource.kind)
+        if last >= until:
+            return last
+        events = self._api.watch(resource.path, str(last), accept=METADATA.format(""), seconds=BOOKMARK_SECONDS)
+        with suppress(ApiError):
+            async with aclosing(events):
+                async for event in events:
+                    if event["type"] == "ERROR":
+                        break
+                    version = version_of(event["object"])
+                    last = last if event["type"] == "BOOKMARK" else version
+                    if version >= until:
+                        return last
+        return None
 
     async def _learn_node_claims(self) -> None:
         """Take in every NodeClaim there is, so that no pod gets a second node."""

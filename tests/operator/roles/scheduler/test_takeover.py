@@ -13,6 +13,7 @@ from dra_operator.api_resources import PODS
 from dra_operator.roles.scheduler.takeover import Takeover
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.freshness import PAGE
 from dra_scheduling.wire import read
 
 NEWEST = 70
@@ -55,3 +56,26 @@ async def test_only_bindings_that_may_be_on_their_way_are_revoked(*, was_handed_
     await replica.takeover.run()
 
     assert [path.split("/")[-2] for verb, path, _ in replica.api.calls if verb == "patch"] == touched
+
+
+@pytest.mark.parametrize(("obstacle", "pages"), [("", 1), ("no bookmark", 2), ("expired", 2)])
+async def test_among_many_pods_a_short_watch_stands_in_for_the_rest_of_the_list(obstacle: str, pages: int) -> None:
+    replica = Replica()
+    api, store = replica.api, replica.api.server.store
+    for one in (pod(f"p{number:03d}", node_name="n1") for number in range(PAGE)):
+        api.put(PODS.object_path(one.key), raw(one))
+    replica.progress = store.version
+    api.edit(PODS.object_path(pod("with-claim").key), {"metadata": {"labels": {"on": "the last page"}}})
+    newest = store.version
+    api.server.add_namespace("later")
+    if obstacle == "expired":
+        store.compact(newest)
+    api.mute(*[PODS.path] * (obstacle == "no bookmark"))
+
+    takeover = asyncio.create_task(replica.takeover.run())
+    await settle()
+    assert not takeover.done()
+    replica.progress = newest
+    await takeover
+
+    assert sum(path.startswith(PODS.path) for _, path, _ in api.calls) == pages
