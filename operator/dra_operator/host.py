@@ -52,7 +52,7 @@ class Host:
 
     def settle_memory(self) -> None:
         """Take what was listed out of the garbage collector's sight: it stays, and looking at all of it takes long."""
-        gc.collect()
+        gc.collect(generation=1)
         gc.freeze()
 
 

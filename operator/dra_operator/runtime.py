@@ -242,7 +242,9 @@ class Runtime:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
             PUBLISHED_DEVICES.set_function(self.view.devices_published)
         for resource in self.watches.resources:
-            self.watches[resource.kind].take_entries = partial(self._take_entries, self._intake, resource.kind)
+            watch = self.watches[resource.kind]
+            watch.take_entries = partial(self._take_page, partial(self._intake.take_entries, resource.kind))
+            watch.take_values = partial(self._take_page, partial(self._intake.take_values, resource.kind))
             WATCH_VERSION.labels(resource.name).set_function(partial(self._progress, resource.kind))
         audit = Audit(
             api,
@@ -391,8 +393,8 @@ class Runtime:
         if abandoned:
             self.fail(f"nobody watches {', '.join(abandoned)} any more")
 
-    def _take_entries(self, intake: Intake, kind: Kind, entries: Sequence[Mapping[str, Any]]) -> None:
-        intake.take_entries(kind, entries)
+    def _take_page(self, take: Callable[[Sequence[Any]], None], entries: Sequence[Any]) -> None:
+        take(entries)
         self._look_if_synced()
 
     def _listed(self, resource: Resource, uids: frozenset[str]) -> None:

@@ -13,7 +13,6 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.fit.score_profiles import profile_named
-from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS
 from dra_scheduling.wire import KubernetesObject, key_of
@@ -205,7 +204,5 @@ def _of_files(arguments: argparse.Namespace) -> Snapshot:
         mention_ignored(world)
     snapshot = Snapshot(arguments, "input")
     snapshot.now, snapshot.problems, snapshot.workloads = world.now, world.problems, world.workloads
-    for value in world.objects:
-        value.metadata.annotations.pop(LAST_APPLIED_ANNOTATION, None)
     snapshot.add(world.objects)
     return snapshot

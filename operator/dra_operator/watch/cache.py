@@ -11,7 +11,9 @@ from dra_operator.api_resources import BY_KIND
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, key_of
+from dra_scheduling.wire.interning import share_with_former
 
 T = TypeVar("T", bound=Value)
 
@@ -66,6 +68,8 @@ class Cache:
         known = self._objects[type(value)]
         key = key_of(value)
         before = known.get(key)
+        if isinstance(before, Pod) and isinstance(value, Pod):
+            share_with_former(value, before)
         known[key] = value
         return Novelty.VERSION if before is not None and _is_same(before, value) else Novelty.NEWS
 

@@ -4,7 +4,7 @@ An object that cannot be used counts as absent, with one exception: what it hold
 say what is wrong with it.
 """
 
-from collections import OrderedDict
+from collections import Counter, OrderedDict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Protocol
 
@@ -13,10 +13,9 @@ from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS
-from dra_operator.watch.cache import Cache, Novelty
+from dra_operator.watch.cache import Cache, Novelty, version
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
-from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.formats import format_problems
@@ -158,6 +157,15 @@ class Intake:
         for raw in entries:
             self._observe_safely(kind, None, raw)
 
+    def take_values(self, kind: Kind, values: Iterable[KubernetesObject]) -> None:
+        """Take in a page of a list, all of which could be read."""
+        watch, counts = self._watches[kind], Counter[Novelty]()
+        for value in values:
+            is_admitted = watch.admit(None, value.metadata.uid, version(value))
+            counts[self._keep(value, None) if is_admitted else Novelty.NOTHING] += 1
+        for novelty, count in counts.items():
+            WATCH_EVENTS.labels(watch.resource.name, novelty.name.lower()).inc(count)
+
     def _observe_safely(self, kind: Kind, event: str | None, raw: Raw) -> None:
         try:
             self.observe(kind, event, raw)
@@ -182,8 +190,8 @@ class Intake:
         kind = KINDS.get((str(answer.get("apiVersion")), str(answer.get("kind"))))
         if kind is None or kind not in self._watches or answer["metadata"].get("deletionTimestamp"):
             return
-        watch, version = self._watches[kind], version_of(answer)
-        if watch.is_under_way(version) or watch.learn(answer["metadata"]["uid"], version):
+        watch, written = self._watches[kind], version_of(answer)
+        if watch.is_under_way(written) or watch.learn(answer["metadata"]["uid"], written):
             self._take(kind, "MODIFIED", answer)
 
     def listed(self, resource: Resource, uids: frozenset[str]) -> None:
@@ -204,7 +212,6 @@ class Intake:
             self._drop(kind, key, known.metadata.uid)
 
     def _take(self, kind: Kind, event: str | None, raw: Raw) -> Novelty:
-        (raw["metadata"].get("annotations") or {}).pop(LAST_APPLIED_ANNOTATION, None)
         try:
             value = read_as(kind, raw)
         except InvalidObjectError as error:
@@ -214,6 +221,10 @@ class Intake:
                 self._remove(kind, raw)
                 return Novelty.NEWS
             value = rest
+        return self._keep(value, event)
+
+    def _keep(self, value: KubernetesObject, event: str | None) -> Novelty:
+        kind = type(value)
         novelty = self._cache.put_listed(value) if event is None else self._cache.put(value)
         if novelty is Novelty.NEWS:
             for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():

@@ -14,31 +14,39 @@ class InvertedIndex(Generic[T]):
     __slots__ = ("_by_key", "_by_term")
 
     def __init__(self) -> None:
-        self._by_term: dict[T, set[ObjectKey]] = {}
-        self._by_key: dict[ObjectKey, frozenset[T]] = {}
+        # Most terms and objects have one entry, and a tuple takes a fifth of the memory of a set.
+        self._by_term: dict[T, set[ObjectKey] | tuple[ObjectKey]] = {}
+        self._by_key: dict[ObjectKey, tuple[T, ...]] = {}
 
     def __len__(self) -> int:
         return len(self._by_term)
 
     def set(self, key: ObjectKey, terms: Iterable[T]) -> bool:
         """Let the object carry these terms and no others; return whether that is a change."""
-        after = frozenset(terms)
-        before = self._by_key.get(key, frozenset())
-        for term in before - after:
-            self._by_term[term].discard(key)
-            if not self._by_term[term]:
+        after, before = frozenset(terms), self._by_key.get(key, ())
+        if len(after) == len(before) and after.issuperset(before):
+            return False
+        for term in before:
+            keys = self._by_term[term]
+            if isinstance(keys, set) and len(keys) > 1:
+                keys.remove(key)
+            else:
                 del self._by_term[term]
-        for term in after - before:
-            self._by_term.setdefault(term, set()).add(key)
+        for term in after:
+            others = self._by_term.get(term)
+            if isinstance(others, set):
+                others.add(key)
+            else:
+                self._by_term[term] = (key,) if others is None else {*others, key}
         if after:
-            self._by_key[key] = after
+            self._by_key[key] = tuple(after)
         else:
-            self._by_key.pop(key, None)
-        return before != after
+            del self._by_key[key]
+        return True
 
     def terms(self, key: ObjectKey) -> frozenset[T]:
         """Return the terms that the object carries."""
-        return self._by_key.get(key, frozenset())
+        return frozenset(self._by_key.get(key, ()))
 
     def has(self, term: T) -> bool:
         """Whether any object carries the term."""

@@ -26,6 +26,7 @@ from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
 from dra_operator.metrics import WATCH_EVENTS
 from dra_operator.watch.watches import Watch, Watches
+from dra_scheduling.wire.objects import read_list
 
 CHANGES = frozenset({"ADDED", "MODIFIED", "DELETED"})
 MANAGED = b'"managedFields":'
@@ -134,6 +135,12 @@ class _Response(aiohttp.ClientResponse):
 
 def take_page(watch: Watch, content: bytes, *, first: bool) -> Any:  # noqa: ANN401  JSON
     """Return what is left for Kopf of a page of a list, once that is noted and taken in."""
+    if watch.take_values is not None and (listed := read_list(watch.resource.kind, content)) is not None:
+        meta = listed.metadata
+        entries = ((one.metadata.uid, _number(one.metadata.resource_version)) for one in listed.items)
+        watch.page(entries, _number(meta.resource_version), first=first, last=not meta.token)
+        watch.take_values(listed.items)
+        return {"metadata": {"resourceVersion": meta.resource_version, "continue": meta.token}, "items": []}
     page = orjson.loads(content)
     # Kopf does not expect null.
     items = page["items"] = page.get("items") or []

@@ -12,6 +12,7 @@ from typing import Any
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import WATCHED
+from dra_scheduling.wire import KubernetesObject
 
 Listed = Callable[[Resource, frozenset[str]], None]
 Raw = Mapping[str, Any]
@@ -54,12 +55,15 @@ class Watch:
         "lists",
         "resource",
         "take_entries",
+        "take_values",
     )
 
     def __init__(self, resource: Resource, clock: Clock, on_listed: Listed) -> None:
         self.resource = resource
         self.take_entries: Callable[[Sequence[Raw]], None] | None = None
         """Takes in a page of a list at once; without it, Kopf delivers the entries one by one."""
+        self.take_values: Callable[[Sequence[KubernetesObject]], None] | None = None
+        """The same for a page that could be read straight from its JSON."""
         self.lists = 0
         self.last_word = self.last_attempt = self.last_news = clock()
         """`last_news` is the time of the last list, event or bookmark: that a watch was accepted is none."""

@@ -10,7 +10,7 @@ from msgspec import field
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult, DeviceRequest
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, NodeAllocatableResourceClaimStatus
 
 PENDING = "Pending"
@@ -157,12 +157,12 @@ class BindRequest(Value, frozen=True):
     @property
     def key(self) -> ObjectKey:
         """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
+        return shared_key(self.metadata.namespace, self.metadata.name)
 
     @property
     def pod_key(self) -> ObjectKey:
         """Namespace and name of the pod."""
-        return ObjectKey(self.metadata.namespace, self.spec.pod_name)
+        return shared_key(self.metadata.namespace, self.spec.pod_name)
 
     @property
     def pod_uid(self) -> str:

@@ -4,7 +4,7 @@ from msgspec import field
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, Toleration
 from dra_scheduling.model.slices import DeviceSelector, OpaqueDeviceConfiguration
 from kube_cel.quantity import Quantity
@@ -207,7 +207,7 @@ class ResourceClaim(Value, frozen=True):
     @property
     def key(self) -> ObjectKey:
         """Namespace and name."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
+        return shared_key(self.metadata.namespace, self.metadata.name)
 
     @property
     def reserving_group(self) -> str:

@@ -1,6 +1,9 @@
 """Identities. They are types, so that a pool's name is never taken for a device's."""
 
+from functools import lru_cache
 from typing import NamedTuple
+
+RECENT_KEYS = 8_192
 
 
 class ObjectKey(NamedTuple):
@@ -11,6 +14,12 @@ class ObjectKey(NamedTuple):
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
+
+
+@lru_cache(RECENT_KEYS)
+def shared_key(namespace: str, name: str) -> ObjectKey:
+    """Return the key, as one object for the twenty indexes that take in the same pod or claim."""
+    return tuple.__new__(ObjectKey, (namespace, name))
 
 
 class PoolKey(NamedTuple):

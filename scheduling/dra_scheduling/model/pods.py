@@ -5,7 +5,7 @@ from msgspec.structs import force_setattr
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.node_selectors import NodeSelector, PreferredSchedulingTerm, Taint, Toleration
 from dra_scheduling.model.pod_topology import NO_POD_AFFINITY, PodAffinity, TopologySpreadConstraint
 from dra_scheduling.model.volume_sources import Volume
@@ -261,7 +261,7 @@ class Pod(Value, frozen=True):
     @property
     def key(self) -> ObjectKey:
         """Namespace and name; two pods of one name differ by `metadata.uid`."""
-        return ObjectKey(self.metadata.namespace, self.metadata.name)
+        return shared_key(self.metadata.namespace, self.metadata.name)
 
     @property
     def is_finished(self) -> bool:
@@ -288,7 +288,10 @@ class Pod(Value, frozen=True):
     @property
     def has_storage(self) -> bool:
         """Whether it has a volume that matters for scheduling; ConfigMaps, Secrets and the like do not."""
-        return any(volume != Volume(volume.name) for volume in self.spec.volumes) if self.spec.volumes else False
+        for volume in self.spec.volumes:  # noqa: SIM110  asked at every event, and a generator takes twice as long
+            if volume != Volume(volume.name):
+                return True
+        return False
 
     @property
     def rank(self) -> Rank:

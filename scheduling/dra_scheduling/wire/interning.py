@@ -1,60 +1,184 @@
-"""Equal parts of devices as one object: partitions of thousands of devices differ in little but their names.
+"""Equal parts of objects as one object: replicas and the partitions of devices differ in little but their names.
 
-Drivers publish the same models, versions and sizes again and again, and partitions of a kind draw the same from
-counters. Held once, hundreds of thousands of devices take half of the memory. The same goes for the containers
-of replicas and for the images of nodes.
+Drivers publish the same models, versions and sizes again and again, and the pods of a workload have the same labels,
+owner, containers and conditions. Held once, they take half to a fifth of the memory. So no part of a value may ever be
+changed in place, its dictionaries included.
 """
 
 from functools import lru_cache
+from typing import TypeVar, cast
 
 import msgspec
-from msgspec.structs import force_setattr
+from msgspec.structs import force_setattr, replace
 
-from dra_scheduling.model.base import Value
-from dra_scheduling.model.pod_topology import NO_POD_AFFINITY
-from dra_scheduling.model.pods import ContainerImage, Node, Pod
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.pods import ContainerImage, Node, Pod, PodSpec, PodStatus
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice
 
-KEPT = 16_384
-"""So many parts of a kind are known at a time; where more are in use, some are held more than once."""
+T = TypeVar("T")
 
-_parts: dict[tuple[str, bytes], object] = {}
+KEPT = 16_384
+"""So many parts of devices are known at a time; where more are in use, some are held more than once."""
+KEPT_TEXTS = 4_096
+LONGEST_TEXT = 256
+KEPT_BYTES = 2**18
+"""Of the other parts, so much JSON. Replicas arrive together, and what has gone is to be forgotten soon."""
+
 # Equal texts are parsed to one Quantity, and a kept part keeps its quantities alive, so their ids stay unique.
 _content = msgspec.json.Encoder(enc_hook=id).encode
 
 
-def share_parts(piece: ResourceSlice) -> None:
-    """Let the slice have parts of slices before it where they are equal.
+class _RecentParts:
+    def __init__(self) -> None:
+        self._parts: dict[tuple[str, bytes], object] = {}
+        self._bytes = 0
 
-    Only for a slice that nobody else has seen yet. Amounts that are equal but written differently, such as 1Gi and
-    1024Mi, end up written like the first one.
+    def like(self, name: str, part: T) -> T:
+        """Return an equal part that was seen under that name, or else this one."""
+        try:
+            key = (name, _content(part))
+        except UnicodeEncodeError:
+            return part
+        known = self._parts.get(key)
+        if known is not None:
+            return cast("T", known)
+        self._bytes += len(key[1])
+        if self._bytes > KEPT_BYTES:
+            self._parts, self._bytes = {}, len(key[1])
+        self._parts[key] = part
+        return part
+
+
+_like = _RecentParts().like
+
+
+def share(value: Value) -> None:
+    """Let an object have the parts of objects before it where they are equal.
+
+    Only for one that nobody else has seen yet. Amounts of devices that are equal but written differently, such as 1Gi
+    and 1024Mi, end up written like the first one.
     """
-    force_setattr(piece.spec, "driver", _text(piece.spec.driver))
-    for device in piece.spec.devices:
-        _share(device)
+    if isinstance(value, Pod):
+        force_setattr(value, "metadata", _pod_metadata(value.metadata))
+        force_setattr(value, "spec", _pod_spec(value.spec))
+        force_setattr(value, "status", _pod_status(value.status))
+        return
+    if isinstance(metadata := getattr(value, "metadata", None), ObjectMeta):
+        _share_metadata(metadata)
+    if isinstance(value, ResourceClaim):
+        _share_claim(value)
+    elif isinstance(value, BindRequest):
+        _share_request(value)
+    elif isinstance(value, Node):
+        _share_fields(value.status, "declared_features")
+        force_setattr(value.status, "images", tuple(map(_image, value.status.images)))
+    elif isinstance(value, ResourceSlice):
+        force_setattr(value.spec, "driver", _text(value.spec.driver))
+        for device in value.spec.devices:
+            _share_device(device)
 
 
-def share_pod(pod: Pod) -> None:
-    """Let a pod that nobody has seen yet share equal parts with earlier pods."""
-    _share_fields(pod.spec, "containers", "init_containers", "topology_spread_constraints")
-    if pod.spec.affinity.pod_affinity != NO_POD_AFFINITY or pod.spec.affinity.pod_anti_affinity != NO_POD_AFFINITY:
-        _share_fields(pod.spec, "affinity")
-    _share_fields(pod.status, "container_statuses", "init_container_statuses", "allocated_resources", "resources")
+def share_with_former(pod: Pod, former: Pod) -> None:
+    """Let a pod that nobody has seen yet keep what has not changed, however long ago its replicas arrived."""
+    if pod.spec == former.spec:
+        force_setattr(pod, "spec", former.spec)
+    for name in ("name", "uid", "labels", "annotations", "owner_references"):
+        if (part := getattr(former.metadata, name)) == getattr(pod.metadata, name):
+            force_setattr(pod.metadata, name, part)
 
 
-def share_node(node: Node) -> None:
-    """Let a node that nobody has seen yet share equal parts with earlier nodes."""
-    _share_fields(node.status, "declared_features")
-    if node.status.images:
-        force_setattr(node.status, "images", tuple(map(_image, node.status.images)))
+def _pod_metadata(own: ObjectMeta) -> ObjectMeta:
+    rest = replace(own, name="", uid="", resource_version="", creation_timestamp="")
+    common = _like("metadata", rest)
+    if common is rest:
+        _share_metadata(rest)
+        _share_fields(rest, "owner_references")
+    created = _text(own.creation_timestamp)
+    return replace(
+        common, name=own.name, uid=own.uid, resource_version=own.resource_version, creation_timestamp=created
+    )
+
+
+def _pod_spec(own: PodSpec) -> PodSpec:
+    # The volume with a pod's token has a random name.
+    rest = replace(own, node_name="", volumes=())
+    common = _like("spec", rest)
+    if common is rest:
+        _share_fields(rest, "containers", "init_containers", "resources", "affinity", "tolerations")
+        _share_fields(rest, "topology_spread_constraints", "scheduler_name", "restart_policy", "preemption_policy")
+    return replace(common, node_name=_text(own.node_name), volumes=own.volumes)
+
+
+def _pod_status(own: PodStatus) -> PodStatus:
+    common = _like(
+        "status", replace(own, start_time="", resource_claim_statuses=(), extended_resource_claim_status=None)
+    )
+    return replace(
+        common,
+        start_time=_text(own.start_time),
+        resource_claim_statuses=own.resource_claim_statuses,
+        extended_resource_claim_status=own.extended_resource_claim_status,
+    )
+
+
+def _share_metadata(metadata: ObjectMeta) -> None:
+    _share_texts(metadata, "namespace", "creation_timestamp")
+    _share_fields(metadata, "finalizers")
+    for name in ("labels", "annotations"):
+        own = getattr(metadata, name)
+        common = _like("mapping", own)
+        if common is own:
+            # Those of an indexed pod or a node differ in one entry.
+            own.update([(key, _text(text)) for key, text in own.items() if len(text) <= LONGEST_TEXT])
+        force_setattr(metadata, name, common)
+    for owner in metadata.owner_references:
+        _share_texts(owner, "api_version", "kind")
+
+
+def _share_claim(claim: ResourceClaim) -> None:
+    # Opaque parameters can be anything.
+    if not claim.spec.devices.config:
+        _share_fields(claim, "spec")
+    for user in claim.status.reserved_for:
+        _share_texts(user, "resource", "name", "uid")
+    for owner in claim.metadata.owner_references:
+        _share_texts(owner, "name", "uid")
+    if claim.status.allocation is not None:
+        _share_allocation(claim.status.allocation)
+
+
+def _share_request(request: BindRequest) -> None:
+    spec = request.spec
+    _share_texts(request.metadata, "name")
+    _share_texts(spec, "pod_name", "pod_uid", "selected_node", "received_resource_type")
+    _share_fields(spec, "gang", "received_gpu")
+    _share_texts(request.status, "phase", "last_attempt_time")
+    for owner in request.metadata.owner_references:
+        _share_texts(owner, "name", "uid")
+    for claim in spec.resource_claim_allocations:
+        _share_allocation(claim.allocation)
+    if (extended := spec.extended_resource_claim_allocation) is not None:
+        _share_allocation(extended.allocation)
+        _share_fields(extended, "device_requests", "container_mappings")
+
+
+def _share_allocation(allocation: AllocationResult) -> None:
+    _share_fields(allocation, "node_selector")
+    for result in allocation.devices.results:
+        _share_texts(result, "request", "driver", "pool", "device")
 
 
 def _share_fields(value: Value, *names: str) -> None:
-    if len(_parts) >= KEPT:
-        _parts.clear()
     for name in names:
         if part := getattr(value, name):
-            force_setattr(value, name, _parts.setdefault((name, _content(part)), part))
+            force_setattr(value, name, _like(name, part))
+
+
+def _share_texts(value: Value, *names: str) -> None:
+    for name in names:
+        force_setattr(value, name, _text(getattr(value, name)))
 
 
 @lru_cache(KEPT)
@@ -62,7 +186,7 @@ def _image(value: ContainerImage) -> ContainerImage:
     return value
 
 
-def _share(device: Device) -> None:
+def _share_device(device: Device) -> None:
     force_setattr(device, "name", _text(device.name))
     attributes = device.attributes
     for name, value in attributes.items():
@@ -74,7 +198,7 @@ def _share(device: Device) -> None:
         force_setattr(consumption, "counters", _counters(tuple(consumption.counters.items())))
 
 
-@lru_cache(KEPT)
+@lru_cache(KEPT_TEXTS)
 def _text(value: str) -> str:
     return value
 

@@ -1,27 +1,26 @@
 """One reader and one writer for all kinds; msgspec's types carry the description."""
 
 from collections.abc import Mapping
-from typing import TypeVar, cast
+from functools import cache
+from typing import Any, Generic, TypeVar, cast
 
 import msgspec
 
-from dra_scheduling.model.base import Value
+from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION, ObjectMeta, Value
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
 from dra_scheduling.model.formats import json_problem
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import ObjectKey, shared_key
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.podgroups import PodGroup, Topology
-from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue, QueueUsage
-from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_decision, restored_minimums
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
 from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard
-from dra_scheduling.wire.interning import share_node, share_parts, share_pod
+from dra_scheduling.wire.interning import share
 from dra_scheduling.wire.wire_faults import faults, unknown_fields
 from kube_cel.quantity import Quantity
 
@@ -36,6 +35,7 @@ KINDS: Mapping[tuple[str, str], type[KubernetesObject]] = {
 }
 STRICT_KINDS = frozenset({InstanceType, NodePool, NodeClaim, Queue, QueueUsage, PodGroup, Topology})
 """Kinds that are read in full, so that a field that is not read is none."""
+SCALARS = (str, int, float)
 LEFT_TO_OTHERS = frozenset({"metadata", "status"})
 API_OF = {kind.model: (kind.api_versions[0], kind.name) for kind in REGISTRY}
 VERSIONS = {(api.rpartition("/")[0], kind): api for api, kind in API_OF.values()}
@@ -56,6 +56,20 @@ class InvalidObjectError(ValueError):
 
 class UnknownKindError(ValueError):
     """A well-formed object of a kind that decisions do not read."""
+
+
+class ListMeta(Value, frozen=True):
+    """The version of a list, and the token of its next page."""
+
+    resource_version: str = ""
+    token: str = msgspec.field(default="", name="continue")
+
+
+class ListPage(msgspec.Struct, Generic[T], frozen=True):
+    """A page of a list."""
+
+    metadata: ListMeta
+    items: list[T]
 
 
 def read(raw: object) -> KubernetesObject:
@@ -97,20 +111,23 @@ def read_as(kind: type[T], raw: object) -> T:
             path, problem = fault_of(error)
             path = with_keys(path, whole, lambda variant: _first_problem(kind, variant))
             raise InvalidObjectError(_subject(raw, kind.__name__), path, problem) from error
-    if isinstance(value, Pod):
-        share_pod(value)
-    elif isinstance(value, Node):
-        share_node(value)
-    elif isinstance(value, ResourceSlice):
-        share_parts(value)
-    elif isinstance(value, BindRequest):
-        value = cast("T", _as_decided(value))
-    elif isinstance(value, PodGroup) and CARRIED_ANNOTATION in value.metadata.annotations:
-        value = cast("T", restored_minimums(value))
-    metadata = getattr(value, "metadata", None)
-    if kind in API_OF and not getattr(metadata, "name", ""):
+    if kind in API_OF and not cast("KubernetesObject", value).metadata.name:
         raise InvalidObjectError(_subject(raw, kind.__name__), "$.metadata.name", "expected a name")
-    return value
+    return _finished(value)
+
+
+def read_list(kind: type[T], text: bytes) -> ListPage[T] | None:
+    """Return a page of a list as `read_as` reads its objects, but several times as fast: what is not read is skipped.
+
+    None if an object has a null or a problem, which `read_as` has to deal with.
+    """
+    try:
+        page = _list_decoder(kind).decode(text)
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        return None
+    if not all(one.metadata.name for one in page.items):
+        return None
+    return ListPage(page.metadata, list(map(_finished, page.items)))
 
 
 def faults_of(error: InvalidObjectError, raw: object) -> tuple[WireFault, ...]:
@@ -145,7 +162,23 @@ def write_value(value: Value) -> dict[str, object]:
 
 def key_of(value: KubernetesObject) -> ObjectKey:
     """Return namespace and name; the namespace of a cluster-scoped object is empty."""
-    return ObjectKey(value.metadata.namespace, value.metadata.name)
+    return shared_key(value.metadata.namespace, value.metadata.name)
+
+
+def _finished(value: T) -> T:
+    if isinstance(metadata := getattr(value, "metadata", None), ObjectMeta):
+        metadata.annotations.pop(LAST_APPLIED_ANNOTATION, None)
+    if isinstance(value, BindRequest):
+        value = cast("T", _as_decided(value))
+    elif isinstance(value, PodGroup) and CARRIED_ANNOTATION in value.metadata.annotations:
+        value = cast("T", restored_minimums(value))
+    share(value)
+    return value
+
+
+@cache
+def _list_decoder(kind: type[Value]) -> msgspec.json.Decoder[Any]:
+    return msgspec.json.Decoder(ListPage[kind], dec_hook=_decode)  # type: ignore[valid-type]
 
 
 def _as_decided(request: BindRequest) -> BindRequest:
@@ -179,7 +212,7 @@ def _first_problem(kind: type[Value], raw: object) -> str:
 
 
 def _decode(kind: type, raw: object) -> object:
-    if kind is Quantity and isinstance(raw, str | int | float) and not isinstance(raw, bool):
+    if kind is Quantity and isinstance(raw, SCALARS) and not isinstance(raw, bool):
         return Quantity.of(raw)
     if kind is object:
         return raw

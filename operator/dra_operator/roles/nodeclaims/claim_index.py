@@ -153,6 +153,8 @@ class ClaimIndex:
     def _pod_changed(self, key: ObjectKey, node: str) -> list[str]:
         before = self._pods.terms(key)
         self._pods.set(key, (node,) if node else ())
+        if not len(self._claims_by_provider):
+            return []
         return self._on_nodes(before | self._pods.terms(key), deleting_only=True)
 
     def _on_nodes(self, nodes: Iterable[str], *, deleting_only: bool = False) -> list[str]:

@@ -69,7 +69,6 @@ class SchedulingThread(threading.Thread):
 
     def run(self) -> None:
         """Observe and decide in turn, so that no decision is made on old events."""
-        sys.setswitchinterval(SWITCH_INTERVAL)
         HOST.set(self._host)
         try:
             while self.turn(self.patience()):
@@ -84,14 +83,15 @@ class SchedulingThread(threading.Thread):
 
     def turn(self, seconds: float = 0.0) -> bool:
         """Wait so long at most for messages, take them in and decide; return False once told to stop."""
-        is_level = False
+        is_level, now = False, 0.0
         for message in self._messages(seconds):
             if isinstance(message, Stop):
                 return False
             if isinstance(message, Level):
                 is_level = True
             else:
-                self._scheduler.observe(message, self._clock())
+                now = now or self._clock()
+                self._scheduler.observe(message, now)
         if is_level:
             self._has_asked = False
         if is_level or self._scheduler.is_busy:
@@ -105,6 +105,8 @@ class SchedulingThread(threading.Thread):
         return True
 
     def _decide(self) -> None:
+        # Not before: while lists are taken in, both threads are busy, and every switch is a loss.
+        sys.setswitchinterval(SWITCH_INTERVAL)
         started = monotonic()
         decisions = self._scheduler.decide(self._clock(), STEPS)
         if not decisions.is_empty:
