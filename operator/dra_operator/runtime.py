@@ -15,7 +15,7 @@ from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Election, Leadership, has_work, provider_role
+from dra_operator.api.leases import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import Permission, missing, needed, needed_by_provider, needed_in_management_cluster
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
 from dra_operator.host import HOST, Host, monotonic
@@ -36,12 +36,14 @@ from dra_operator.settings import Role, Settings
 from dra_operator.watch.audit import Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
-from dra_operator.watch.intake import BadInput, Intake, PodRefused, UnusableListener
+from dra_operator.watch.intake import BadInput, CacheListener, Intake, PodRefused, UnusableListener
 from dra_operator.watch.session import open_session
+from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.tuning import WATCH_SECONDS
 from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.shards import ShardScope
 from dra_scheduling.wire import KubernetesObject
 
 FINISH_SECONDS = 4.0
@@ -221,11 +223,12 @@ class Runtime:
             if not has_work(role, self.settings, self.watches.resources):
                 _log.info("this version does nothing in this role", role=role.value)
                 continue
-            self._leaderships[role] = Leadership(role, self._leadership_changed, self._clock)
+            name = leader_name(role, self.settings)
+            self._leaderships[role] = Leadership(name, partial(self._leadership_changed, role), self._clock)
             self._roles[role] = self._role(role, api, recorder, self._leaderships[role])
         if self._provider is not None:
             name = provider_role(self._provider.name)
-            self._leaderships[name] = Leadership(name, self._leadership_changed, self._clock)
+            self._leaderships[name] = Leadership(name, partial(self._leadership_changed, name), self._clock)
             self._roles[name] = Launcher(
                 self._provider,
                 api=api,
@@ -236,7 +239,7 @@ class Runtime:
             )
         bad_input = BadInput(recorder, self._pod_refused(), self._supply())
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
-        self._intake = Intake(self.cache, self.watches, bad_input, (self.view, device_problems, *self._roles.values()))
+        self._intake = self._new_intake(api, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
@@ -244,7 +247,9 @@ class Runtime:
         for resource in self.watches.resources:
             watch = self.watches[resource.kind]
             watch.take_entries = partial(self._take_page, partial(self._intake.take_entries, resource.kind))
-            watch.take_values = partial(self._take_page, partial(self._intake.take_values, resource.kind))
+            if watch.drops is None:
+                # Otherwise most entries are not to be decoded at all.
+                watch.take_values = partial(self._take_page, partial(self._intake.take_values, resource.kind))
             WATCH_VERSION.labels(resource.name).set_function(partial(self._progress, resource.kind))
         audit = Audit(
             api,
@@ -255,6 +260,14 @@ class Runtime:
             quiet_seconds=self.settings.watch_silence_seconds,
         )
         self._spawn(recorder.run(), audit.run(), self._watch_the_watches(), self._go(api))
+
+    def _new_intake(self, api: HttpApi, bad_input: BadInput, listeners: Sequence[CacheListener]) -> Intake:
+        if (shard := self.settings.own_shard) is None:
+            return Intake(self.cache, self.watches, bad_input, listeners)
+        scope = ShardScope(shard, self.settings.scheduler_name)
+        intake = ShardIntake(self.cache, self.watches, bad_input, listeners, api=api, scope=scope)
+        self._spawn(*intake.jobs())
+        return intake
 
     def _progress(self, kind: Kind) -> int:
         return self.watches[kind].progress
@@ -406,7 +419,7 @@ class Runtime:
         if not self._synced.is_set() and self.watches.are_synced:
             self._synced.set()
 
-    def _leadership_changed(self, role: str) -> None:
+    def _leadership_changed(self, role: str, _: str) -> None:
         self._roles[role].leadership_changed()
 
     def _spawn(self, *jobs: Coroutine[None, None, None]) -> None:

@@ -34,6 +34,7 @@ from dra_scheduling.cycle.reserve import DEFAULT_WAIT
 from dra_scheduling.cycle.unready_gangs import NO_TIMEOUT
 from dra_scheduling.jobs.owner_kinds import FURTHER_KIND
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
+from dra_scheduling.model.shards import SHARD_LABEL, SHARD_NAME, Shard
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, TAINT_KEY, BudgetPolicy, EvictionMode, Prefer
 
 NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
@@ -129,6 +130,18 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             "Schedule the pods whose spec.schedulerName is in this comma list.", "a comma list of names", min_length=1
         ),
     ] = DEFAULT_SCHEDULER_NAMES
+    shard: Annotated[
+        str,
+        _meta(
+            "Schedule only the nodes, queues and pods with this value of DRA_SHARD_LABEL; default: those without the "
+            "label. Such a process has only the role scheduler. Empty: the whole cluster.",
+            "at most 40 small letters, digits and dashes",
+            pattern=SHARD_NAME,
+        ),
+    ] = ""
+    shard_label: Annotated[
+        str, _meta("The label that divides a cluster into shards.", "the key of a label", pattern=TAINT_KEY)
+    ] = SHARD_LABEL
     feature_gates: Annotated[
         Features,
         _meta(
@@ -397,6 +410,16 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     context: Annotated[str, _meta("Context of the kubeconfig. Without one: its current context.")] = ""
 
     @property
+    def own_shard(self) -> Shard | None:
+        """The shard that this process schedules, None for the whole cluster."""
+        return Shard(self.shard, self.shard_label) if self.shard else None
+
+    @property
+    def is_in_default_shard(self) -> bool:
+        """Whether its scheduler writes what a cluster has only once: the default Queue and templates of fractions."""
+        return self.own_shard is None or self.own_shard.is_default
+
+    @property
     def is_managed_elsewhere(self) -> bool:
         """Whether Cluster API's management cluster is reached in another way than this cluster."""
         return bool(self.cluster_api_kubeconfig or self.cluster_api_context)
@@ -419,6 +442,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         values = {setting.field: value for setting in SETTINGS if (value := setting.value(given)) is not None}
         if Role.CLUSTER_API in values.get("roles", ()):
             _require(values, Role.CLUSTER_API, "cluster_api_namespace", "cluster_api_cluster", "cluster_api_kinds")
+        if "shard" in values and values.setdefault("roles", frozenset({Role.SCHEDULER})) != {Role.SCHEDULER}:
+            raise SettingsError(
+                "DRA_SHARD is only for the role scheduler: run the other roles without it, once for the cluster"
+            )
         return _resolved(cls(**values))
 
 

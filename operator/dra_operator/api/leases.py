@@ -34,6 +34,11 @@ def lease_name(role: str) -> str:
     return f"dra-{role}"
 
 
+def leader_name(role: str, settings: Settings) -> str:
+    """Return as what a role leads: the scheduler of a shard has a Lease of its own."""
+    return f"{role}-{settings.shard}" if settings.shard and role == Role.SCHEDULER else role
+
+
 def provider_role(provider: str) -> str:
     """Return as what a provider leads that runs in a program of its own."""
     return f"provider-{provider}"
@@ -101,7 +106,7 @@ class Leadership:
 
 
 class Election:
-    """Holds the Lease of a role while it can."""
+    """Holds the Lease of a role while it can. A shard stands back while a scheduler of the whole cluster leads."""
 
     def __init__(self, api: Api, leadership: Leadership, settings: Settings, clock: Clock) -> None:
         self._api = api
@@ -110,7 +115,9 @@ class Election:
         self._identity = settings.identity
         self._seconds = settings.lease_seconds
         self._clock = clock
-        self._seen: Seen | None = None
+        self._seen: dict[str, Seen] = {}
+        self._superior = lease_name(Role.SCHEDULER) if settings.shard else ""
+        self._stands_back = self._has_predecessor = False
         self._last_holder = ""
         self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
         self.problem = ""
@@ -138,7 +145,7 @@ class Election:
                 self.problem, self._may_create_namespace = "", False
                 if is_ours:
                     if not self._leadership.is_leading:
-                        self._leadership.was_handed_over = not self._last_holder
+                        self._leadership.was_handed_over = not (self._last_holder or self._has_predecessor)
                     self._last_holder = self._identity
                     self._leadership.take(until=started + self._seconds * RENEW_PART)
                 else:
@@ -162,11 +169,11 @@ class Election:
     def _pause(self) -> float:
         """Return the seconds until the next attempt: fewer if another's Lease ends before."""
         pause = self._seconds * RETRY_PART
-        left = self._free_at() - self._clock()
+        left = self._free_at(self._name) - self._clock()
         return min(pause, left + MARGIN_SECONDS) if left > 0 else pause
 
-    def _free_at(self) -> float:
-        seen = self._seen
+    def _free_at(self, name: str) -> float:
+        seen = self._seen.get(name)
         return -math.inf if seen is None else seen.since + float(seen.spec.get("leaseDurationSeconds") or self._seconds)
 
     def _failed(self, error: ApiError | TimeoutError) -> None:
@@ -194,24 +201,38 @@ class Election:
             return False
         return True
 
+    async def _is_superseded(self) -> bool:
+        try:
+            spec = (await self._api.request("GET", f"{self._collection}/{self._superior}")).get("spec") or {}
+        except MissingError:
+            spec = {}
+        # Also after it has expired, Bindings of its holder may be on their way.
+        self._has_predecessor = bool(spec.get("holderIdentity"))
+        before, self._stands_back = self._stands_back, not self._is_free(self._superior, spec)
+        if self._stands_back and not before:
+            self._log.warning("a scheduler without shards leads, so this shard waits", holder=spec["holderIdentity"])
+        return self._stands_back
+
     async def _take_or_renew(self) -> bool:
+        if self._superior and await self._is_superseded():
+            return False
         try:
             lease = await self._api.request("GET", f"{self._collection}/{self._name}")
         except MissingError:
             return await self._create()
         spec: Json = lease.get("spec") or {}
         self._last_holder = spec.get("holderIdentity") or ""
-        if self._last_holder != self._identity and not self._is_free(spec):
+        if self._last_holder != self._identity and not self._is_free(self._name, spec):
             return False
         return await self._claim(lease, spec)
 
-    def _is_free(self, spec: Json) -> bool:
+    def _is_free(self, name: str, spec: Json) -> bool:
         if not spec.get("holderIdentity"):
             return True
         now = self._clock()
-        if self._seen is None or self._seen.spec != spec:
-            self._seen = Seen(spec, now)
-        return now > self._free_at()
+        if name not in self._seen or self._seen[name].spec != spec:
+            self._seen[name] = Seen(spec, now)
+        return now > self._free_at(name)
 
     async def _create(self) -> bool:
         lease = {

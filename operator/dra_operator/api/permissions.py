@@ -7,7 +7,7 @@ import msgspec
 from dra_kube.api import Api, Json
 from dra_kube.resources import Resource
 from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
-from dra_operator.api.leases import lease_name, provider_role
+from dra_operator.api.leases import leader_name, lease_name, provider_role
 from dra_operator.api_resources import (
     BIND_REQUESTS,
     CLAIM_TEMPLATES,
@@ -96,9 +96,10 @@ def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
         return []
     lease = Permission(verb="create", group="coordination.k8s.io", resource="leases", namespace=settings.namespace)
     # Only creation cannot be granted for one name.
-    names = map(lease_name, roles)
+    names = [lease_name(leader_name(role, settings)) for role in roles]
     return [
         lease,
+        *([msgspec.structs.replace(lease, verb="get", name=lease_name(Role.SCHEDULER))] if settings.shard else ()),
         *(msgspec.structs.replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
     ]
 

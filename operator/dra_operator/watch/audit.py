@@ -152,8 +152,9 @@ class Audit:
         return {key: (listed.get(key), cached.get(key)) for key in keys if listed.get(key) != cached.get(key)}
 
     async def _names(self, resource: Resource) -> AsyncIterator[tuple[ObjectKey, Identity]]:
-        async for item in list_metadata(self._api, resource):
-            yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
+        async for item in list_metadata(self._api, resource, labels=self._watches[resource.kind].selector):
+            if not self._intake.is_left_out(resource.kind, _key(item), item["metadata"]["uid"]):
+                yield _key(item), Identity(item["metadata"]["uid"], version_of(item))
 
     async def _repair(self, resource: Resource, key: ObjectKey) -> None:
         try:

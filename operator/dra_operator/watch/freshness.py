@@ -95,16 +95,19 @@ class Freshness:
         return not _is_usable(kind, raw)
 
 
-async def list_metadata(api: Api, resource: Resource, selector: str = "") -> AsyncIterator[Json]:
-    """Yield all objects of a kind, or those of a field selector, with their metadata only. Raises `ApiError`."""
-    async for page in list_pages(api, resource.path, NAMES_ONLY, selector):
+async def list_metadata(api: Api, resource: Resource, selector: str = "", labels: str = "") -> AsyncIterator[Json]:
+    """Yield all objects of a kind, or those of selectors, with their metadata only. Raises `ApiError`."""
+    async for page in list_pages(api, resource.path, NAMES_ONLY, selector, labels):
         for item in page.get("items") or ():
             yield item
 
 
-async def list_pages(api: Api, collection: str, accept: str, selector: str = "") -> AsyncGenerator[Json]:
+async def list_pages(
+    api: Api, collection: str, accept: str, selector: str = "", labels: str = ""
+) -> AsyncGenerator[Json]:
     """Yield the pages of a list. Raises `ApiError`."""
     path = f"{collection}?limit={PAGE}" + (f"&fieldSelector={quote(selector)}" if selector else "")
+    path += f"&labelSelector={quote(labels)}" if labels else ""
     token = ""
     while True:
         page = await api.request("GET", path + (f"&continue={quote(token)}" if token else ""), accept=accept)

@@ -14,6 +14,7 @@ from dra_operator.logs import configure, log
 from dra_operator.probes import AddressInUseError
 from dra_operator.settings import Settings, SettingsError
 from dra_operator.watch.tuning import tune
+from dra_operator.watch.watches import Watches
 
 FAILED, USAGE_ERROR = 1, 2
 
@@ -25,6 +26,7 @@ class Operator(Protocol):
 
     settings: Settings
     access: Access
+    watches: Watches
     failure: str
 
     @property
@@ -71,6 +73,8 @@ async def start(
         # Which kinds these are depends on the roles, and on what the cluster serves.
         for resource in operator.watched:
             _watch(resource)
+            if selector := operator.watches[resource.kind].selector:
+                settings.watching.label_selectors[resource.group, resource.version, resource.plural] = selector
     except SettingsError as error:
         print(error, file=sys.stderr)  # noqa: T201  before there is a log
         await _end(USAGE_ERROR)

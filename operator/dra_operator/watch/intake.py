@@ -204,6 +204,10 @@ class Intake:
         """Whether the object was seen and could not be used."""
         return self._bad_input.has_told(uid)
 
+    def is_left_out(self, kind: Kind, key: ObjectKey, uid: str) -> bool:  # noqa: ARG002  for a shard's intake
+        """Whether the object was seen, and is rightly not in the cache."""
+        return False
+
     def correct(self, kind: Kind, key: ObjectKey, raw: Raw | None) -> None:
         """Take over what the server says about an object, None if there is none, whatever watches have told."""
         if raw is not None:

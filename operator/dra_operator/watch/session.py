@@ -33,6 +33,7 @@ MANAGED = b'"managedFields":'
 GONE_LINE = b'{"type":"ERROR","object":{"kind":"Status","code":410,"reason":"Expired"}}\n'
 # What Kopf would answer by stopping the operator, a reconnection mends; not in a tight loop though.
 ERROR_PAUSE = 1.0
+LIST_PAUSE = 0.05
 
 _log = log("session")
 
@@ -80,6 +81,8 @@ def open_session(
         resource = BY_PATH.get(start.url.path)
         if resource is not None:
             watches[resource.kind].attempted()
+            while "watch" not in start.url.query and not watches.may_list(resource.kind):  # noqa: ASYNC110  once a list
+                await asyncio.sleep(LIST_PAUSE)
 
     trace.on_request_start.append(requested)
     options: dict[str, Any] = {"headers": headers, "response_class": ObservedResponse, "trace_configs": [trace]}
@@ -215,14 +218,18 @@ class WatchStream:
             event = _decoded(line)
             if event.type == "ERROR" and event.object.code != HTTPStatus.GONE:
                 return kept, line[:500].decode(errors="replace")
-            if self._goes_on(event):
+            if self._goes_on(event, line):
                 kept.append(_slimmed(line, event))
         return kept, ""
 
-    def _goes_on(self, event: _Line) -> bool:
+    def _goes_on(self, event: _Line, line: bytes) -> bool:
         version = _number(event.object.metadata.resource_version)
         if event.type == "BOOKMARK":
             self._observed.bookmark(version)
+        elif event.type in CHANGES and self._observed.drops is not None and self._observed.drops(line):
+            self._observed.dropped(version)
+            WATCH_EVENTS.labels(self._observed.resource.name, "dropped").inc()
+            return False
         elif version and event.type in CHANGES and not self._observed.changed(version):
             WATCH_EVENTS.labels(self._observed.resource.name, "echo").inc()
             return False

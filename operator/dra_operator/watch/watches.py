@@ -45,6 +45,7 @@ class Watch:
         "_unhandled",
         "_unhandled_since",
         "_unseen",
+        "drops",
         "failed_checks",
         "is_mute",
         "last_attempt",
@@ -52,8 +53,10 @@ class Watch:
         "last_failure",
         "last_news",
         "last_word",
+        "listed_after",
         "lists",
         "resource",
+        "selector",
         "take_entries",
         "take_values",
     )
@@ -64,6 +67,12 @@ class Watch:
         """Takes in a page of a list at once; without it, Kopf delivers the entries one by one."""
         self.take_values: Callable[[Sequence[KubernetesObject]], None] | None = None
         """The same for a page that could be read straight from its JSON."""
+        self.selector = ""
+        """The label selector of its lists and watches."""
+        self.listed_after: tuple[Kind, ...] = ()
+        """The kinds that have to be listed first."""
+        self.drops: Callable[[bytes], bool] | None = None
+        """Is given each event on the wire, and returns whether it has dealt with it, so that Kopf need not."""
         self.lists = 0
         self.last_word = self.last_attempt = self.last_news = clock()
         """`last_news` is the time of the last list, event or bookmark: that a watch was accepted is none."""
@@ -172,6 +181,11 @@ class Watch:
             self._awaited.add(version)
         return True
 
+    def dropped(self, version: int) -> None:
+        """Record an event on the wire that goes no further."""
+        self._known.pop(version, None)
+        self.bookmark(version)
+
     def in_order(self, version: int, event: Raw) -> Iterator[Raw]:
         """Take an event from its handler, and yield those whose turn it is: in batches, and none before an earlier one.
 
@@ -269,6 +283,10 @@ class Watches:
     def are_synced(self) -> bool:
         """Whether every kind was listed and its list has reached the handlers."""
         return all(watch.is_synced for watch in self._watches.values())
+
+    def may_list(self, kind: Kind) -> bool:
+        """Whether the kinds are listed that this one waits for."""
+        return all(self._watches[one].is_synced for one in self._watches[kind].listed_after)
 
     def are_level(self) -> bool:
         """Whether everything that was read of any watch has reached its handlers."""

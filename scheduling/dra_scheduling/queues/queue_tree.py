@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
 from dra_scheduling.model.queues import USAGE_NAME, Queue, QueueUsage
+from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource
 from dra_scheduling.queues.queue_terms import QueueProblem, QueueTerms, terms_of
 
@@ -191,7 +192,8 @@ class QueueTree:
         return ClusterEvent.QUEUES
 
     def _set_usage(self, name: str, usage: QueueUsage | None) -> ClusterEvent:
-        if name == USAGE_NAME:
+        known = usage or self.usage
+        if name == USAGE_NAME or (known and known.metadata.name == name and OWN_USAGE in known.metadata.annotations):
             self.usage = usage
         # Pods are woken only if the shares come out differently.
         return ClusterEvent.NOTHING

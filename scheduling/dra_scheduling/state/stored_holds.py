@@ -10,8 +10,9 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.holds import Hold, HoldSet, HoldSetSpec
+from dra_scheduling.model.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.shards import INHERITED
 from dra_scheduling.state.hold_book import HoldBook
 
 MOST_BYTES = 750_000
@@ -40,6 +41,9 @@ class StoredHolds:
         before, after = exchange(self._seen, node, holds) or {}, holds or {}
         if self.is_writing:
             self._outdated.add(node)
+            if value is not None and INHERITED in value.metadata.annotations:
+                # The node has come from another shard, and these devices may still be in use.
+                self._book.put(*(one for name, one in after.items() if one.kind == COOLDOWN and name not in before))
             return ClusterEvent.NOTHING
         gone = (self._book.get(name) for name in before if name not in after)
         self._book.end(*(one for one in gone if one is not None and one.node == node))

@@ -23,8 +23,6 @@ from dra_scheduling.wire import read_as, write
 WRITE_SECONDS = 10.0
 SECONDS_PER_ENTRY = 0.02
 """A large record is written less often: each write is a whole copy in etcd."""
-PATH = DEVICE_USAGES.object_path(ObjectKey("", RECORD_NAME))
-NO_RECORD = DeviceUsage(ObjectMeta(name=RECORD_NAME))
 
 _log = log("usage")
 
@@ -50,13 +48,14 @@ class DeviceUsageSampler:
 class DeviceUsageWriter:
     """Counts while this replica leads. Without the CRD only the metric is kept, and a restart begins it at 0."""
 
-    def __init__(self, api: Api, *, is_served: bool, may_write: Callable[[], bool]) -> None:
+    def __init__(self, api: Api, *, is_served: bool, may_write: Callable[[], bool], record: str = RECORD_NAME) -> None:
+        self._path, self._empty = DEVICE_USAGES.object_path(ObjectKey("", record)), DeviceUsage(ObjectMeta(name=record))
         self._api, self._is_served, self._may_write = api, is_served, may_write
         self._outdated = WorkQueue[str]("usage")
         self._writing = asyncio.Lock()
         self._sample: tuple[DevicesInUse, float] | None = None
         self._meter: DeviceTimeMeter | None = None
-        self._written = NO_RECORD
+        self._written = self._empty
         self._exported: dict[Account, float] = {}
         self._due = self._last_use = 0.0
         self._term = 0
@@ -83,7 +82,7 @@ class DeviceUsageWriter:
     def leadership_changed(self) -> None:
         """Forget the totals, since another replica may add to them."""
         self._term += 1
-        self._sample, self._meter, self._written, self._due = None, None, NO_RECORD, 0.0
+        self._sample, self._meter, self._written, self._due = None, None, self._empty, 0.0
         self._export(DeviceUsageStatus())
 
     async def finish(self, seconds: float) -> None:
@@ -121,12 +120,12 @@ class DeviceUsageWriter:
 
     async def _get(self) -> DeviceUsage:
         try:
-            return read_as(DeviceUsage, await self._api.request("GET", PATH))
+            return read_as(DeviceUsage, await self._api.request("GET", self._path))
         except MissingError:
-            return NO_RECORD
+            return self._empty
 
     async def _put(self, record: DeviceUsage) -> DeviceUsage:
-        method, path = ("PUT", PATH) if record.metadata.uid else ("POST", DEVICE_USAGES.path)
+        method, path = ("PUT", self._path) if record.metadata.uid else ("POST", DEVICE_USAGES.path)
         return read_as(DeviceUsage, await self._api.request(method, path, write(record)))
 
     def _export(self, status: DeviceUsageStatus) -> None:

@@ -26,6 +26,7 @@ from dra_scheduling.model.fractions import share_named
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.pods import Pod, claim_names
+from dra_scheduling.model.shards import scheduler_of
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.wire import KubernetesObject, key_of, write
 
@@ -98,7 +99,7 @@ class FractionTemplateWriter:
         before = self._users.terms(pod.key)
         if not named and not before:
             return
-        is_ours = pod.spec.scheduler_name in self._names and not pod.metadata.is_deleting
+        is_ours = scheduler_of(pod) in self._names and not pod.metadata.is_deleting
         made = claim_names(pod)
         lacking = [key for entry, key in named.items() if is_ours and entry not in made]
         if self._users.set(pod.key, named.values()) | self._waiting.set(pod.key, lacking):

@@ -15,6 +15,7 @@ from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, DisruptionMode, 
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET
+from dra_scheduling.model.shards import Shard
 from dra_scheduling.state.assignments import Assignment
 
 SAMPLE_SECONDS = 1.0
@@ -31,9 +32,11 @@ class GroupSampler:
         cluster: Cluster,
         deliver: Callable[[Sequence[tuple[JobKey, GroupReport | None]]], None],
         line: LineSampler | None = None,
+        shard: Shard | None = None,
     ) -> None:
         """With `line`, the reports on waiting groups have their places."""
-        self._line = line
+        self._line, self._shard = line, shard
+        self._had_members: set[JobKey] = set()
         self._cluster = cluster
         self._deliver = deliver
         self._due = 0.0
@@ -104,12 +107,15 @@ class GroupSampler:
         cluster, refusals, victim = self._cluster, self._pending_refusals(key), self._victims.pop(key, "")
         job = cluster.jobs.get(key)
         if job is None or key not in cluster.jobs.groups:
+            self._had_members.discard(key)
             faults = (cluster.jobs.job_of(one.pod).fault for one in refusals.values() if job is None)
             self._count(key, next((fault.reason for fault in faults if fault), ""))
             return None
         members = cluster.jobs.members(job)
         is_ours = any(pod.spec.scheduler_name in cluster.scheduler_names for pod in members)
-        if not is_ours and (members or (key.kind != POD_GROUP and not victim)):
+        if self._is_elsewhere(key, is_ours=is_ours) or (
+            not is_ours and (members or (key.kind != POD_GROUP and not victim))
+        ):
             self._count(key, "")
             return None
         report = group_report(cluster, job, refusals)
@@ -118,6 +124,17 @@ class GroupSampler:
             self._victims[key] = victim
             return replace(report, disruption=PREEMPTED)
         return report
+
+    def _is_elsewhere(self, key: JobKey, *, is_ours: bool) -> bool:
+        """Whether it may be another shard's group, which looks empty here."""
+        if self._shard is None:
+            return False
+        labels = self._cluster.jobs.groups[key].metadata.labels
+        if self._shard.label in labels:
+            return not is_ours and not self._shard.has(labels)
+        if is_ours:
+            self._had_members.add(key)
+        return key not in self._had_members
 
     def _pending_refusals(self, key: JobKey) -> dict[ObjectKey, PodCondition]:
         """Return the latest refusals of the group's pending members, and forget the others."""

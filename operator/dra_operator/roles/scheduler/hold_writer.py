@@ -13,6 +13,8 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node
+from dra_scheduling.model.shards import INHERITED, WRITER_LABEL
 from dra_scheduling.wire import write
 
 WRITERS = 4
@@ -26,7 +28,8 @@ class HoldWriter:
     Every change of a HoldSet that the watch shows is submitted again, which mends a write based on an old cache.
     """
 
-    def __init__(self, api: Api, cache: Cache, *, may_write: Callable[[], bool]) -> None:
+    def __init__(self, api: Api, cache: Cache, *, may_write: Callable[[], bool], shard: str = "") -> None:
+        self._shard = shard
         self._api, self._cache, self._may_write = api, cache, may_write
         self._wanted: dict[str, HoldSet | None] = {}
         self._outdated = WorkQueue[str]("holds")
@@ -59,6 +62,12 @@ class HoldWriter:
 
     async def _replace(self, key: ObjectKey, wanted: HoldSet | None) -> None:
         stored = self._cache.get(HoldSet, key)
+        is_taken_back = wanted is None and stored is not None and INHERITED not in stored.metadata.annotations
+        if self._shard and self._cache.get(Node, key) is None and not is_taken_back:
+            # The node may be another shard's by now.
+            return
+        if self._shard and wanted is not None:
+            wanted = replace(wanted, metadata=replace(wanted.metadata, labels={WRITER_LABEL: self._shard}))
         if stored is None:
             if wanted is not None:
                 await self._api.request("POST", HOLD_SETS.path, write(wanted))
@@ -66,4 +75,7 @@ class HoldWriter:
             with suppress(MissingError):
                 await self._api.request("DELETE", HOLD_SETS.object_path(key))
         elif wanted.spec != stored.spec:
-            await self._api.request("PUT", HOLD_SETS.object_path(key), write(replace(stored, spec=wanted.spec)))
+            notes = {name: text for name, text in stored.metadata.annotations.items() if name != INHERITED}
+            labels = stored.metadata.labels | wanted.metadata.labels
+            metadata = replace(stored.metadata, labels=labels, annotations=notes)
+            await self._api.request("PUT", HOLD_SETS.object_path(key), write(HoldSet(metadata, wanted.spec)))

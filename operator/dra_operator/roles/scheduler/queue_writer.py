@@ -36,7 +36,9 @@ class QueueWriter:
         *,
         may_write: Callable[[], bool],
         sleep: Sleep = asyncio.sleep,
+        record: str = USAGE_NAME,
     ) -> None:
+        self._record = record
         self._api, self._cache, self._tell = api, cache, tell
         self._may_write, self._sleep = may_write, sleep
         self._sample = NO_SAMPLE
@@ -55,7 +57,7 @@ class QueueWriter:
         """Take a sample; it replaces one that is not written yet."""
         if self._is_leading():
             before, self._sample = self._sample.queues, sample
-            self._usage.add(USAGE_NAME)
+            self._usage.add(self._record)
             for name in {**before, **sample.queues}:
                 if before.get(name) is not sample.queues.get(name):
                     self._outdated.add(name)

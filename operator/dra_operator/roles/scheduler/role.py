@@ -51,6 +51,7 @@ from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.device_usage import DeviceUsage
 from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.queues import USAGE_NAME
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.provisioning.who_provisions import (
     UNSCHEDULABLE,
@@ -107,8 +108,14 @@ class SchedulerRole:
         groups = frozenset((OWN_GROUP,)) if settings.nodeclaims.creates else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
         loop = _loop(_loop_settings(settings, groups, served), ClockDeadlines(clock), self._recording)
-        self._queues = QueueWriter(api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over))
-        self._default_queue = DefaultQueueWriter(api, settings.default_queue, may_write=lambda: leadership.is_leading)
+        shard = settings.own_shard
+        record = USAGE_NAME if shard is None else shard.record_name
+        self._queues = QueueWriter(
+            api, cache, recorder.tell, may_write=lambda: self._leads_in(self._taken_over), record=record
+        )
+        self._default_queue = DefaultQueueWriter(
+            api, settings.default_queue, may_write=lambda: leadership.is_leading and settings.is_in_default_shard
+        )
         self._groups = GroupWriter(
             api, cache, recorder.tell, served=served, may_write=lambda: self._leads_in(self._taken_over)
         )
@@ -118,21 +125,27 @@ class SchedulerRole:
         self._evictions = EvictionRecordWriter(
             api, cache, recorder.tell, served=served, may_write=lambda: leadership.is_leading
         )
-        self._holds = HoldWriter(api, cache, may_write=lambda: leadership.is_leading and HOLD_SETS in served)
+        self._holds = HoldWriter(
+            api, cache, may_write=lambda: leadership.is_leading and HOLD_SETS in served, shard=settings.shard
+        )
         self._templates = FractionTemplateWriter(
-            settings, api, cache, recorder.tell, may_write=lambda: leadership.is_leading
+            settings,
+            api,
+            cache,
+            recorder.tell,
+            may_write=lambda: leadership.is_leading and settings.is_in_default_shard,
         )
         self._stored_holds = loop.cluster.stored_holds
         if HOLD_SETS not in served:
             log("holds").warning("the CRD holdsets.dra-scheduler.dev is not installed, so a restart loses all holds")
         self._queue_sampler = QueueSampler(loop.cluster, partial(self._call, self._queues.submit))
         self._usage = DeviceUsageWriter(
-            api, is_served=DEVICE_USAGES in served, may_write=lambda: self._leads_in(self._taken_over)
+            api, is_served=DEVICE_USAGES in served, may_write=lambda: self._leads_in(self._taken_over), record=record
         )
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = False
         line = LineSampler(loop.cluster, settings.reservation_seconds)
-        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line)
+        self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line, shard)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.tell))
         self._thread = SchedulingThread(
             loop,

@@ -8,7 +8,9 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
 from dra_operating.loop import run_briefly
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.device_usage_writer import PATH, DeviceUsageWriter
+from dra_operator.roles.scheduler.device_usage_writer import DeviceUsageWriter
+
+PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
 
 
 class Replica:

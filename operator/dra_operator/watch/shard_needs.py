@@ -1,0 +1,111 @@
+"""Which objects a shard needs, told from a few fields of their JSON before anything is decoded."""
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from dra_kube.resources import Kind
+from dra_operator.watch.cache import Cache
+from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.fractions import share_named
+from dra_scheduling.model.holds import HoldSet
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import WRITER_LABEL, ShardScope, group_id
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode, VolumeAttachment
+
+Raw = Mapping[str, Any]
+Places = tuple[str, ...]
+_NONE: Raw = {}
+
+
+def node_place(name: str) -> str:
+    """Return the place of what is on a node."""
+    return f"n {name}"
+
+
+def pool_place(driver: str, pool: str) -> str:
+    """Return the place of a pool's slices, and of the claims that hold its devices."""
+    return f"p {driver}/{pool}"
+
+
+def group_place(group: str) -> str:
+    """Return the place of the pods that name this `group_id`."""
+    return f"g {group}"
+
+
+class ShardNeeds:
+    """`has_place` says which nodes and pools are the shard's.
+
+    Only the default shard writes the templates of fractions, so it needs all shareable devices and the pods that ask.
+    """
+
+    def __init__(self, scope: ShardScope, cache: Cache, has_place: Callable[[str], bool]) -> None:
+        self._scope, self._cache, self._has_place = scope, cache, has_place
+        self._shard = scope.shard
+        self.rules: Mapping[Kind, Callable[[Raw, Raw], Places | None]] = {
+            Pod: self._of_pod,
+            ResourceClaim: self._of_claim,
+            ResourceSlice: self._of_slice,
+            BindRequest: self._of_request,
+            HoldSet: self._of_holds,
+            CSINode: lambda metadata, _: (node_place(metadata["name"]),),
+            VolumeAttachment: lambda _, raw: (node_place(raw["spec"]["nodeName"]),),
+        }
+        """By kind, the places of an object, or None if it is needed wherever it is. Other kinds are kept whole."""
+
+    def places_elsewhere(self, kind: Kind, raw: Raw) -> Places | None:
+        """Return the places of an object that is not needed, None for one that is."""
+        try:
+            places = self.rules[kind](raw["metadata"], raw)
+        except (KeyError, TypeError, AttributeError):
+            # The decoder says what is wrong with it.
+            return None
+        return None if places is None or any(map(self._has_place, places)) else places
+
+    def _of_pod(self, metadata: Raw, raw: Raw) -> Places | None:
+        spec, namespace = raw["spec"], metadata["namespace"]
+        annotated = (metadata.get("annotations") or _NONE).get(POD_GROUP_ANNOTATION)
+        group = group_id(namespace, annotated, (spec.get("schedulingGroup") or _NONE).get("podGroupName"))
+        is_in_shard = self._scope.shard_by(metadata.get("labels") or _NONE, group) == self._shard.name
+        if is_in_shard and self._scope.schedules(spec.get("schedulerName", "")):
+            return None
+        if self._shard.is_default and any(
+            share_named(one.get("resourceClaimTemplateName") or "") for one in spec.get("resourceClaims") or ()
+        ):
+            return None
+        request = self._cache.get(BindRequest, ObjectKey(namespace, metadata["name"]))
+        if request is not None and not request.has_ended:
+            return None
+        node = spec.get("nodeName") or (raw.get("status") or _NONE).get("nominatedNodeName")
+        return (*((node_place(node),) if node else ()), *((group_place(group),) if group else ()))
+
+    def _of_claim(self, metadata: Raw, raw: Raw) -> Places | None:
+        owners = metadata.get("ownerReferences") or ()
+        pod = next((one["name"] for one in owners if one.get("kind") == "Pod" and one.get("controller")), None)
+        if pod is None or self._has_pod(metadata, pod):
+            return None
+        allocation = (raw.get("status") or _NONE).get("allocation") or _NONE
+        results = (allocation.get("devices") or _NONE).get("results") or ()
+        return tuple(dict.fromkeys(pool_place(one["driver"], one["pool"]) for one in results))
+
+    def _of_slice(self, _: Raw, raw: Raw) -> Places | None:
+        spec = raw["spec"]
+        if not spec.get("nodeName"):
+            return None
+        if self._shard.is_default and any(one.get("allowMultipleAllocations") for one in spec.get("devices") or ()):
+            return None
+        return node_place(spec["nodeName"]), pool_place(spec["driver"], spec["pool"]["name"])
+
+    def _of_request(self, metadata: Raw, raw: Raw) -> Places | None:
+        spec = raw["spec"]
+        return None if self._has_pod(metadata, spec["podName"]) else (node_place(spec["selectedNode"]),)
+
+    def _of_holds(self, metadata: Raw, _: Raw) -> Places | None:
+        is_own = (metadata.get("labels") or _NONE).get(WRITER_LABEL) == self._shard.name
+        return None if is_own else (node_place(metadata["name"]),)
+
+    def _has_pod(self, metadata: Raw, name: str) -> bool:
+        return self._cache.get(Pod, ObjectKey(metadata["namespace"], name)) is not None
