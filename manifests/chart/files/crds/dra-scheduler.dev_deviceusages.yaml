@@ -26,8 +26,8 @@ spec:
           description: Device time by queue and namespace. The scheduler creates it. Delete it to count from 0.
           type: object
           x-kubernetes-validations:
-            - rule: self.metadata.name == 'default'
-              message: there is one DeviceUsage, and its name is default
+            - rule: self.metadata.name == 'default' || self.metadata.name.startsWith('shard-')
+              message: there is one DeviceUsage, and its name is default, or for a shard shard-NAME
           properties:
             apiVersion: {type: string}
             kind: {type: string}

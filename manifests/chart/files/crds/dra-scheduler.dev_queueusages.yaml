@@ -29,8 +29,8 @@ spec:
           description: The past usage of all queues. Time-based fair share is on while this object exists.
           type: object
           x-kubernetes-validations:
-            - rule: self.metadata.name == 'default'
-              message: there is one QueueUsage, and its name is default
+            - rule: self.metadata.name == 'default' || self.metadata.name.startsWith('shard-')
+              message: there is one QueueUsage, and its name is default, or for a shard shard-NAME
           properties:
             apiVersion: {type: string}
             kind: {type: string}
