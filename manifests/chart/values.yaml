@@ -71,6 +71,11 @@ roles:
       requests: {cpu: 250m, memory: 384Mi}
       limits: {memory: 2Gi}
 
+# Further schedulers, each for the nodes, queues and pods with its name in the label kai.scheduler/node-pool
+# (settings.DRA_SHARD_LABEL). roles.scheduler then keeps those without the label, and the other roles serve all.
+# An entry has a `name`, and may have `replicas`, `resources`, `settings` and `pod` in place of the scheduler's.
+shards: []
+
 # For the role cluster-api.
 clusterApi:
   # The Cluster object of this cluster, and its namespace in the management cluster. Required.

@@ -23,7 +23,7 @@ class Alert(msgspec.Struct, frozen=True, kw_only=True):
 ALERTS = (
     Alert(
         name="DraSchedulerNoLeader",
-        condition='max by (role) (%leading) < 1 or absent(%leading{role="scheduler"})',
+        condition='max by (role) (%leading) < 1 or absent(%leading{role=~"scheduler.*"})',
         minutes=2,
         severity="critical",
         summary="No replica leads the role {{ $labels.role }}: nothing of it is done. See /readyz of its pods.",

@@ -16,6 +16,7 @@ from dra_simulator.scheduler_flags import (
     add_reservation,
     add_scheduler_names,
     add_scoring,
+    add_shard,
     add_topology_args,
 )
 
@@ -39,6 +40,7 @@ def _add_explain(explain: argparse.ArgumentParser) -> None:
     add_eviction_flags(explain)
     add_scoring(explain)
     add_scheduler_names(explain)
+    add_shard(explain)
     add_topology_args(explain)
 
 
@@ -65,6 +67,7 @@ def _add_queues(queues: argparse.ArgumentParser) -> None:
     queues.add_argument("--by", choices=["queue", "namespace"], help="with --usage: sum up by only one of the two")
     add_gpu(queues)
     add_scheduler_names(queues)
+    add_shard(queues)
 
 
 def _add_gangs(gangs: argparse.ArgumentParser) -> None:
@@ -74,6 +77,7 @@ def _add_gangs(gangs: argparse.ArgumentParser) -> None:
     _add_view(gangs, "list only the groups of this namespace", "groups of a workload, pod or PodGroup")
     add_gpu(gangs)
     add_scheduler_names(gangs)
+    add_shard(gangs)
 
 
 def _add_nodeclaims(nodeclaims: argparse.ArgumentParser) -> None:
@@ -100,6 +104,7 @@ def _add_ui(ui: argparse.ArgumentParser) -> None:
     add_eviction_flags(ui)
     add_scoring(ui)
     add_scheduler_names(ui)
+    add_shard(ui)
     add_topology_args(ui)
     add_close_attributes(ui)
     add_reservation(ui)
@@ -171,6 +176,8 @@ def _price(text: str) -> "Quantity":
 def _add_dump(dump: argparse.ArgumentParser) -> None:
     _add_source(dump, "leave out the objects of other namespaces")
     dump.add_argument("-o", "--output", choices=["yaml", "json"], default="yaml", help="the format (default: yaml)")
+    add_scheduler_names(dump)
+    add_shard(dump)
     dump.set_defaults(name=None, now=None, watch=False)
 
 

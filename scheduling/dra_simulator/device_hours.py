@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.model.device_usage import RECORD_NAME, DeviceUsage, DeviceUsageEntry, DeviceUsageStatus
+from dra_scheduling.model.device_usage import DeviceUsage, DeviceUsageEntry, DeviceUsageStatus
 from dra_scheduling.model.queues import Queue
 from dra_simulator.csv_writing import write_csv
 from dra_simulator.kind_words import bare_name
@@ -31,9 +31,14 @@ class DeviceHours(NamedTuple):
 
 
 def recorded_usage(snapshot: Snapshot) -> DeviceUsageStatus:
-    """Return the scheduler's record, an empty one if there is none."""
-    found = (one.status for one in snapshot.of(DeviceUsage) if one.metadata.name == RECORD_NAME)
-    return next(found, DeviceUsageStatus())
+    """Return the scheduler's record, or those of all shards as one; an empty one if there is none."""
+    own = snapshot.shard and snapshot.shard.scope.shard.record_name
+    found = [one.status for one in snapshot.of(DeviceUsage) if own in {None, one.metadata.name}]
+    return DeviceUsageStatus(
+        since=min(filter(None, (one.since for one in found)), default=""),
+        until=max((one.until for one in found), default=""),
+        entries=tuple(entry for one in found for entry in one.entries),
+    )
 
 
 def summed_hours(entries: Iterable[DeviceUsageEntry], grouping: Sequence[str]) -> list[DeviceHours]:

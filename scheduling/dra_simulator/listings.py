@@ -5,6 +5,7 @@ import gc
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import Any, NamedTuple, TextIO
 
 from dra_simulator.output import Block, RunningOutput, emit
@@ -44,9 +45,18 @@ def run_listing(
     kinds: Kinds = (),
     optional: Kinds = (),
     scope: ReadScope = ReadScope.ALL,
+    *,
+    finds_shard: bool = False,
 ) -> int:
-    """Print what the lister finds among these kinds, as `snapshots` reads them. Raises `UnusableInputError`."""
+    """Print what the lister finds among these kinds, as `snapshots` reads them. Raises `UnusableInputError`.
+
+    A lister that `finds_shard` needs no `--shard`.
+    """
     states = snapshots(arguments, kinds, optional, scope)
+    if not finds_shard:
+        first = next(states)
+        first.mention_shards()
+        states = chain((first,), states)
     if arguments.watch:
         # This run does last long enough for garbage to matter.
         gc.enable()

@@ -51,6 +51,7 @@ def run_dump(arguments: argparse.Namespace) -> int:
     Raises `UnusableInputError`.
     """
     snapshot = next(snapshots(arguments, tuple(KIND_OF)))
+    snapshot.mention_shards()
     metadata = {"annotations": {DUMPED_AT: snapshot.now, DUMP_VERSION: str(FORMAT_VERSION), DUMPED_BY: __version__}}
     objects = (
         value

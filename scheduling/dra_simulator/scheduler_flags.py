@@ -8,6 +8,7 @@ from dra_scheduling.basics.scoring import scoring_named
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT, gpu_named
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs, TopologySpreadConstraint
+from dra_scheduling.model.shards import SHARD_LABEL
 
 
 def add_gates(command: argparse.ArgumentParser) -> None:
@@ -68,6 +69,19 @@ def add_scheduler_names(command: argparse.ArgumentParser) -> None:
         type=_names,
         default="dra-scheduler",
         help="whose pods are scheduled, as the operator's DRA_SCHEDULER_NAME (default: %(default)s)",
+    )
+
+
+def add_shard(command: argparse.ArgumentParser) -> None:
+    """Add `--shard` and `--shard-label`, which a `Snapshot` reads."""
+    command.add_argument(
+        "--shard", metavar="NAME", help="see the cluster as the scheduler of this shard does, such as default"
+    )
+    command.add_argument(
+        "--shard-label",
+        metavar="KEY",
+        default=SHARD_LABEL,
+        help="as the operator's DRA_SHARD_LABEL; none if nodes have it, but there are no shards (default: %(default)s)",
     )
 
 

@@ -42,6 +42,16 @@ def _add_install(install: argparse.ArgumentParser) -> None:
         default=[],
         help="a setting for all roles, as in dra-operator --help (may be repeated)",
     )
+    install.add_argument(
+        "--shard",
+        dest="shards",
+        metavar="NAME",
+        type=_shard,
+        action="append",
+        default=[],
+        help="add a scheduler for the nodes, queues and pods with this value of kai.scheduler/node-pool "
+        "(may be repeated)",
+    )
     add_namespace(install, "an existing namespace for the operator (default: dra-scheduler-system, which is included)")
 
 
@@ -62,7 +72,20 @@ def _setting(text: str) -> tuple[str, str]:
     return name, value
 
 
+def _shard(text: str) -> str:
+    from dra_scheduling.model.shards import SHARD_NAME  # noqa: PLC0415  help and completion do not wait for the model
+    from dra_simulator.install.shard_objects import RESERVED_SHARDS  # noqa: PLC0415
+
+    if not re.fullmatch(SHARD_NAME, text) or text in RESERVED_SHARDS:
+        expected = f"at most 40 small letters, digits and dashes, other than {' and '.join(RESERVED_SHARDS)}"
+        raise argparse.ArgumentTypeError(f"expected {expected}, got {text!r}")
+    return text
+
+
 def _settle_install(arguments: argparse.Namespace) -> None:
+    arguments.shards = list(dict.fromkeys(arguments.shards))
+    if (arguments.crds or arguments.samples) and arguments.shards:
+        raise ValueError("--shard applies to the operator, which --crds and --sample leave out")
     if (arguments.crds or arguments.samples) and (arguments.image or arguments.settings):
         raise ValueError("--image and --set apply to the operator, which --crds and --sample leave out")
     if arguments.image is not None and not IMAGE.fullmatch(arguments.image):

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import msgspec
 
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import SHARD_LABEL
 from dra_simulator.complete import World, complete, strictly
 from dra_simulator.device_census import plugin_totals
 from dra_simulator.eviction_flags import eviction_of, simulated_seconds
@@ -26,6 +27,7 @@ from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.report import simulation_blocks
 from dra_simulator.result import result_of
 from dra_simulator.scheduler_flags import topology_args_of
+from dra_simulator.shard_sight import mention_shards, shards_among
 from dra_simulator.simulate import Nodes, Whose, cluster_of, simulate
 from dra_simulator.trace import Trace
 
@@ -74,6 +76,7 @@ def print_simulation(loaded: Loaded, arguments: argparse.Namespace) -> bool:
     if world.problems:
         raise UnusableInputError(*world.problems)
     mention_ignored(world)
+    mention_shards(shards_among(world.of(Node), SHARD_LABEL), SHARD_LABEL, "simulate `dra dump --shard NAME`")
     return is_stuck
 
 

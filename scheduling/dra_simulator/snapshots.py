@@ -15,6 +15,8 @@ from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.fit.score_profiles import profile_named
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_simulator.complete import complete
 from dra_simulator.ignored_input import mention_ignored
@@ -23,6 +25,7 @@ from dra_simulator.load import SUFFIXES, load
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.replicas import Workload
 from dra_simulator.scheduler_flags import topology_args_of
+from dra_simulator.shard_sight import ShardSight, mention_shards, shards_among
 
 if TYPE_CHECKING:
     from dra_simulator.access import LiveCluster
@@ -68,6 +71,33 @@ class Snapshot:
         self._outdated_by: defaultdict[type, set[object]] = defaultdict(set)
         self.watchers: list[ChangeWatcher] = []
         """Called after each change with kind, key, and the object before and after it. They only take notes."""
+        settings = vars(arguments)
+        self.shard_label: str = settings.get("shard_label", SHARD_LABEL)
+        self.scheduler_names: frozenset[str] = settings.get("scheduler_names", DEFAULT_SCHEDULER_NAMES)
+        shard = settings.get("shard")
+        self.shard = ShardSight(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
+        """With `--shard`, the objects are those that its scheduler sees."""
+
+    @property
+    def unchosen_shards(self) -> list[str]:
+        """The shards that the nodes are labelled with, unless one was chosen."""
+        return [] if self.shard is not None else shards_among(self.by_key(Node).values(), self.shard_label)
+
+    def of_shard(self, name: str) -> "Snapshot":
+        """Return the same objects as a shard sees them."""
+        views: dict[str, Snapshot] = self.kept(_no_views, object)
+        if name not in views:
+            view = Snapshot(argparse.Namespace(**{**vars(self.arguments), "shard": name}), self.source, self.namespace)
+            view.workloads, view.unseen, view.is_partial = self.workloads, self.unseen, self.is_partial
+            view.add(self._objects.values())
+            views[name] = view
+        views[name].now = self.now
+        return views[name]
+
+    def mention_shards(self) -> None:
+        """Say on standard error that an answer about the whole cluster is not that of any scheduler."""
+        if "shard" in self.arguments:
+            mention_shards(self.unchosen_shards, self.shard_label, "add --shard NAME")
 
     @property
     def objects(self) -> list[KubernetesObject]:
@@ -78,7 +108,7 @@ class Snapshot:
     def cluster(self) -> Cluster:
         """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
         settings = vars(self.arguments)
-        names, gpu = settings.get("scheduler_names", DEFAULT_SCHEDULER_NAMES), settings.get("gpu", DEFAULT_GPU)
+        names, gpu = self.scheduler_names, settings.get("gpu", DEFAULT_GPU)
         profile = profile_named(settings.get("profile", "pack"))
         topology = topology_args_of(self.arguments) if "profile" in settings else DEFAULT_TOPOLOGY_ARGS
         cluster = Cluster(names, self.arguments.features, profile=profile, topology_args=topology, gpu=gpu)
@@ -113,6 +143,13 @@ class Snapshot:
 
     def change(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
         """Take in the new state of an object, None if it is gone."""
+        if self.shard is None:
+            self._set(kind, key, value)
+            return
+        for change in self.shard.changes(kind, key, value, self.by_key(Pod)):
+            self._set(*change)
+
+    def _set(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
         cluster: Cluster | None = vars(self).get("cluster")
         before = self._objects.get((kind, key))
         if value is not None:
@@ -129,6 +166,10 @@ class Snapshot:
             self._kept.pop(build, None)
         for watcher in self.watchers:
             watcher(kind, key, before, value)
+
+
+def _no_views(_: Snapshot) -> dict[str, Snapshot]:
+    return {}
 
 
 def snapshots(

@@ -15,11 +15,14 @@ from dra_manifests.chart_files import COPIED_CRDS, chart_files
 from dra_manifests.rendered_files import HEAD, rendered_files
 from dra_node.image import IMAGE
 from dra_operator.alerts import ALERTS
+from dra_operator.api.permissions import needed
 from dra_operator.default_queue import default_queue_of
 from dra_operator.metrics import METRICS, PREFIX
 from dra_operator.settings import Settings
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
+from dra_simulator.install.install_command import operator_objects
+from dra_simulator.install.shard_objects import with_shards
 from dra_tools.programs import program
 
 REMEDY = "PYTHONPATH=tests/support python -m dra_manifests"
@@ -227,3 +230,40 @@ def test_the_page_names_every_value() -> None:
     page = (ROOT / "docs/operate/install.md").read_text()
 
     assert [key for key in yaml.safe_load((CHART / "values.yaml").read_text()) if f"`{key}" not in page] == []
+
+
+def test_each_shard_has_a_scheduler_with_its_own_selector_and_lease() -> None:
+    own = {"name": "b", "replicas": 1, "resources": {"limits": {"memory": "9Gi"}}, "settings": {"DRA_EVICTION": "off"}}
+    found = objects({"shards": [{"name": "a"}, own], "defaultQueue": {"enabled": True}})
+    deployments = {name.partition("/")[2]: one for name, one in found.items() if one["kind"] == "Deployment"}
+    settings = {name: settings_of(one) for name, one in deployments.items()}
+    shards = {name: one.shard for name, one in settings.items() if one.shard}
+    assert shards == {"dra-scheduler": "default", "dra-scheduler-a": "a", "dra-scheduler-b": "b"}
+    assert [name for name, one in settings.items() if one.default_queue] == ["dra-scheduler"]
+    assert [name for name, one in settings.items() if one.eviction == "off"] == ["dra-scheduler-b"]
+    assert container_of(deployments["dra-scheduler-b"])["resources"] == own["resources"]
+    assert ("PodDisruptionBudget/dra-scheduler-a" in found, "PodDisruptionBudget/dra-scheduler-b" in found) == (1, 0)
+    assert len({json.dumps(one["spec"]["selector"]) for one in deployments.values()}) == len(deployments)
+    leases = {one.name for name in shards for one in needed(settings[name]) if one.resource == "leases"} - {""}
+    assert set(found["Role/dra-scheduler"]["rules"][-1]["resourceNames"]) == leases
+
+
+def test_dra_install_prints_the_same_shards_as_the_chart() -> None:
+    def comparable(value: Json) -> Json:
+        if value["kind"] == "Deployment":
+            container_of(value)["env"].sort(key=lambda one: one["name"])
+        return value
+
+    charted = objects({"shards": [{"name": "a"}, {"name": "7"}]})
+    printed = with_shards(operator_objects(None, None, {}), ["a", "7"])
+    scheduling = {f"{one['kind']}/{one['metadata']['name']}": one for one in printed if one["kind"] != "Namespace"}
+    assert {name for name in charted if name.startswith("Deployment/")} <= scheduling.keys()
+    assert {name: comparable(one) for name, one in scheduling.items()} == {
+        name: comparable(charted[name]) for name in scheduling
+    }
+
+
+@pytest.mark.parametrize("names", [["default"], ["bootstrap"], ["A"], ["a", "a"]])
+def test_shards_without_a_name_of_their_own_are_refused(names: list[str]) -> None:
+    with pytest.raises(RefusedValuesError, match="shards"):
+        objects({"shards": [{"name": name} for name in names]})

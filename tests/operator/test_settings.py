@@ -18,6 +18,12 @@ from dra_operator.settings import (
 from dra_scheduling import __version__
 
 
+def test_a_shard_has_only_the_role_scheduler() -> None:
+    assert Settings.from_environment({"DRA_SHARD": "a"}).roles == {"scheduler"}
+    with pytest.raises(SettingsError, match="DRA_SHARD is only for the role scheduler"):
+        Settings.from_environment({"DRA_SHARD": "a", "DRA_ROLES": "scheduler,binder"})
+
+
 def test_nothing_has_to_be_set() -> None:
     settings = Settings.from_environment({})
 

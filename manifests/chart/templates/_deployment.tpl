@@ -1,17 +1,20 @@
-{{/* The Deployment of `role`; with `bootstrap`, the replica of the scheduler that needs no scheduler. */}}
+{{/* The Deployment of `role`, or of its `shard`; with `bootstrap`, the replica of the scheduler that needs no scheduler. */}}
 {{- define "dra.deployment" -}}
 {{- $values := .root.Values -}}
 {{- $role := index $values.roles .role -}}
+{{- $shard := .shard | default dict -}}
+{{- $component := ternary .role (printf "%s-%s" .role (toString $shard.name)) (empty $shard) -}}
 {{- $pod := deepCopy $values.pod -}}
 {{- range $key, $value := $role.pod }}{{ $_ := set $pod $key $value }}{{ end -}}
+{{- range $key, $value := $shard.pod }}{{ $_ := set $pod $key $value }}{{ end -}}
 {{- if and (eq .role "cluster-api") $values.clusterApi.kubeconfigSecret -}}
   {{- $volume := dict "name" "management-cluster" "secret" (dict "secretName" $values.clusterApi.kubeconfigSecret) -}}
   {{- $mount := dict "name" "management-cluster" "mountPath" "/etc/management-cluster" "readOnly" true -}}
   {{- $_ := set $pod "volumes" (append ($pod.volumes | default list) $volume) -}}
   {{- $_ := set $pod "volumeMounts" (append ($pod.volumeMounts | default list) $mount) -}}
 {{- end -}}
-{{- $name := printf "dra-%s%s" .role (ternary "-bootstrap" "" .bootstrap) -}}
-{{- $selector := dict "app.kubernetes.io/name" "dra-scheduler" "app.kubernetes.io/component" (ternary "bootstrap" .role .bootstrap) -}}
+{{- $name := printf "dra-%s%s" $component (ternary "-bootstrap" "" .bootstrap) -}}
+{{- $selector := dict "app.kubernetes.io/name" "dra-scheduler" "app.kubernetes.io/component" (ternary "bootstrap" $component .bootstrap) -}}
 {{- $port := ternary $values.soleScheduler.httpPort 8080 .bootstrap -}}
 {{- $image := $values.image -}}
 {{- /* A number in a file of values is a float, which would print as 1.234567e+06. */ -}}
@@ -27,7 +30,7 @@ spec:
   strategy:
     type: Recreate
   {{- else }}
-  replicas: {{ $role.replicas }}
+  replicas: {{ dig "replicas" $role.replicas $shard }}
   {{- end }}
   selector:
     matchLabels:
@@ -134,7 +137,7 @@ spec:
               port: http
             periodSeconds: 5
             timeoutSeconds: 5
-          {{- with $role.resources }}
+          {{- with $shard.resources | default $role.resources }}
           resources:
             {{- toYaml . | nindent 12 }}
           {{- end }}

@@ -27,19 +27,24 @@ subjects:
     namespace: {{ toYaml .root.Release.Namespace }}
 {{- end }}
 
-{{/* The settings of `role`, as a YAML mapping. */}}
+{{/* The settings of `role`, or of its `shard`, as a YAML mapping. */}}
 {{- define "dra.settings" -}}
 {{- $values := .root.Values -}}
 {{- $settings := deepCopy ($values.settings | default dict) -}}
 {{- range $name, $value := (index $values.roles .role).settings -}}
   {{- $_ := set $settings $name $value -}}
 {{- end -}}
+{{- if and $values.shards (eq .role "scheduler") -}}
+  {{- $shard := .shard | default (dict "name" "default") -}}
+  {{- range $name, $value := $shard.settings }}{{ $_ := set $settings $name $value }}{{ end -}}
+  {{- $_ := set $settings "DRA_SHARD" $shard.name -}}
+{{- end -}}
 {{- if $values.soleScheduler.enabled -}}
   {{- $names := $settings.DRA_SCHEDULER_NAME | default "dra-scheduler" | nospace | splitList "," -}}
   {{- $_ := set $settings "DRA_SCHEDULER_NAME" (prepend $names "default-scheduler" | uniq | join ",") -}}
 {{- end -}}
 {{- /* No template, because Helm does not wait until the server knows the kind Queue. */ -}}
-{{- if and $values.defaultQueue.enabled (eq .role "scheduler") -}}
+{{- if and $values.defaultQueue.enabled (eq .role "scheduler") (not .shard) -}}
   {{- $_ := set $settings "DRA_DEFAULT_QUEUE" (toJson ($values.defaultQueue.resources | default dict)) -}}
 {{- end -}}
 {{- if eq .role "cluster-api" -}}

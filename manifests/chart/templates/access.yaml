@@ -38,7 +38,12 @@ rules:
     verbs: [create]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [{{ $name }}]
+    {{- $leases := list $name }}
+    {{- if and (eq $role "scheduler") $.Values.shards }}
+    {{- $leases = append $leases "dra-scheduler-default" }}
+    {{- range $.Values.shards }}{{ $leases = append $leases (printf "dra-scheduler-%s" .name) }}{{ end }}
+    {{- end }}
+    resourceNames: [{{ join ", " $leases }}]
     verbs: [get, update]
 ---
 {{ include "dra.binding" $atHome }}

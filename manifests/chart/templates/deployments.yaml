@@ -2,11 +2,21 @@
 {{- if and .Values.roles.scheduler.enabled (not .Values.roles.podgroups.enabled) (ne (toString $scheduler.DRA_GROUPING) "false") }}
 {{- fail "gangs would wait for the role podgroups: enable it, or set settings.DRA_GROUPING=false" }}
 {{- end }}
-{{- range $name, $role := .Values.roles }}
+{{- $names := list }}
+{{- range .Values.shards }}
+{{- if has .name $names }}{{ fail (printf "shards: the name %s is there twice" .name) }}{{ end }}
+{{- $names = append $names .name }}
+{{- end }}
+{{- if and .Values.shards (not .Values.roles.scheduler.enabled) }}
+{{- fail "shards need roles.scheduler.enabled" }}
+{{- end }}
+{{- range $roleName, $role := .Values.roles }}
+{{- range $shard := ternary (prepend ($.Values.shards | default list) dict) (list dict) (eq $roleName "scheduler") }}
 {{- if $role.enabled }}
+{{- $name := ternary $roleName (printf "%s-%s" $roleName (toString $shard.name)) (empty $shard) }}
 ---
-{{ include "dra.deployment" (dict "root" $ "role" $name "bootstrap" false) }}
-{{- if gt (int $role.replicas) 1 }}
+{{ include "dra.deployment" (dict "root" $ "role" $roleName "shard" $shard "bootstrap" false) }}
+{{- if gt (int (dig "replicas" $role.replicas $shard)) 1 }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -17,6 +27,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: dra-scheduler
       app.kubernetes.io/component: {{ $name }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

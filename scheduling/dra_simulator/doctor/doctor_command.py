@@ -25,6 +25,7 @@ from dra_simulator.doctor.operator_checks import check_operator
 from dra_simulator.doctor.rights_checks import check_rights
 from dra_simulator.doctor.rival_checks import check_rivals
 from dra_simulator.doctor.server_checks import check_gates, check_version
+from dra_simulator.doctor.shard_checks import check_shards
 from dra_simulator.output import Block, Table, counted, emit
 from dra_simulator.problems import InputProblem, UnusableInputError
 
@@ -36,6 +37,7 @@ CHECKS: Mapping[str, Check] = {
     "operator": check_operator,
     "rights": check_rights,
     "leaders": check_leaders,
+    "shards": check_shards,
     "devices": check_devices,
     "fractions": check_fractions,
     "competitors": check_rivals,

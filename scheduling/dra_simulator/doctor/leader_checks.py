@@ -2,8 +2,10 @@
 
 import asyncio
 import time
+from http import HTTPStatus
 
 from dra_kube.api import Json
+from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional
 from dra_operator.api.leases import RETRY_PART, has_work, lease_name
 from dra_operator.settings import Role, Settings
@@ -30,7 +32,12 @@ async def check_leaders(cluster: ExaminedCluster, installation: Installation) ->
     served = await optional(cluster)
     roles = (role for role in Role if role in Settings().roles or installation.of_role(role))
     working = [role for role in roles if has_work(role, installation.settings_of(role), served)]
-    return list(await asyncio.gather(*(_of_role(cluster, installation, role) for role in working)))
+    shards = {one.settings.shard for one in installation.of_role(Role.SCHEDULER)}
+    shards |= await leading_shards(cluster, installation.settings_of(Role.SCHEDULER).namespace)
+    leaders = [
+        (role, shard) for role in working for shard in (sorted(shards) if role is Role.SCHEDULER and shards else [""])
+    ]
+    return list(await asyncio.gather(*(_of_role(cluster, installation, *one) for one in leaders)))
 
 
 async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> str:
@@ -46,17 +53,33 @@ async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> st
     return str(later.get("holderIdentity") or "") if later != spec else ""
 
 
-async def _of_role(cluster: ExaminedCluster, installation: Installation, role: Role) -> Diagnosis:
-    deployments, namespace = installation.of_role(role), installation.settings_of(role).namespace
-    holder = await live_holder(cluster, namespace, lease_name(role))
+async def leading_shards(cluster: ExaminedCluster, namespace: str) -> set[str]:
+    """Return the shards whose Lease is being renewed, with a Deployment or without."""
+    prefix = f"{lease_name(Role.SCHEDULER)}-"
+    try:
+        leases = await cluster.items(f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases")
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        return set()
+    names = [name for one in leases if (name := one["metadata"]["name"]).startswith(prefix)]
+    holders = await asyncio.gather(*(live_holder(cluster, namespace, name) for name in names))
+    return {name.removeprefix(prefix) for name, holder in zip(names, holders, strict=True) if holder}
+
+
+async def _of_role(cluster: ExaminedCluster, installation: Installation, role: Role, shard: str) -> Diagnosis:
+    deployments = [one for one in installation.of_role(role) if one.settings.shard == shard]
+    namespace, name = installation.settings_of(role).namespace, f"{role}-{shard}" if shard else role
+    holder = await live_holder(cluster, namespace, lease_name(name))
     unelected = [one for one in deployments if not one.settings.leader_elect]
     active = [holder] * bool(holder) + [f"a pod of {one}" for one in unelected for _ in range(one.ready)]
     if len(active) > 1:
-        message = f"{len(active)} replicas act as {role} at once, since {unelected[0]} holds no election"
+        message = f"{len(active)} replicas act as {name} at once, since {unelected[0]} holds no election"
         return Diagnosis(Health.ERROR, message, "set DRA_LEADER_ELECT=true")
     if active:
-        return Diagnosis(Health.OK, f"{role} is led by {active[0]}")
-    message = f"{role} has no live leader (Lease {namespace}/{lease_name(role)}), so {WITHOUT[role]}"
+        return Diagnosis(Health.OK, f"{name} is led by {active[0]}")
+    message = f"{name} has no live leader (Lease {namespace}/{lease_name(name)}), so {WITHOUT[role]}"
+    message += f" in shard {shard}" if shard else ""
     if deployments:
         return Diagnosis(Health.ERROR, message, deployments[0].look)
     # A cluster without NodePools does without this role.

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard, ShardScope
 from dra_scheduling.model.workloads import BatchJob
 from dra_simulator.complete import ManifestSubject, subject_of
 from dra_simulator.eviction_flags import eviction_of
@@ -32,7 +33,7 @@ def run_explain(arguments: argparse.Namespace) -> int:
     """Show the verdict of every node on a pod, without scheduling any other. Raises `UnusableInputError`."""
     # Where the user may not list the pods of all namespaces, this one is asked.
     arguments.namespace = arguments.name.rpartition("/")[0] or arguments.namespace
-    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED)
+    return run_listing(arguments, _listing, (Pod,), scope=ReadScope.PERMITTED, finds_shard=True)
 
 
 def _listing(snapshot: Snapshot) -> Listing:
@@ -88,6 +89,19 @@ def _why_no_pods(snapshot: Snapshot, subject: ManifestSubject) -> str:
 def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, list[Block]]:
     if snapshot.is_partial:
         return _as_written(snapshot, cluster, pod)
+    if not snapshot.unchosen_shards:
+        return _with_verdicts(snapshot, pod)
+    label = snapshot.shard_label
+    name = ShardScope(Shard(DEFAULT_SHARD, label), snapshot.scheduler_names, snapshot.objects).shard_of(pod)
+    view = snapshot.of_shard(name)
+    item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key])
+    nodes = f"{len(view.by_key(Node))} of {counted(len(snapshot.by_key(Node)), 'node')}"
+    note = f"Shard {name} has {nodes}, by the label {label}. `dra doctor` says whether it has a scheduler."
+    return {**item, "shard": name}, [*blocks, note]
+
+
+def _with_verdicts(snapshot: Snapshot, pod: Pod) -> tuple[Item, list[Block]]:
+    cluster = snapshot.cluster
     explanation = explain_with_supply(
         cluster, pod, snapshot.now, eviction_of(snapshot.arguments), kept_findings(snapshot)
     )

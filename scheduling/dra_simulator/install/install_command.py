@@ -14,6 +14,7 @@ from dra_operator.api_resources import BY_KIND
 from dra_operator.settings import DEFAULT_NAMESPACE, Settings, SettingsError, unknown_variables
 from dra_scheduling import __version__
 from dra_simulator.install.fraction_policies import FRACTIONS, POLICY_NAME, set_scheduler_names
+from dra_simulator.install.shard_objects import with_shards
 from dra_simulator.install.shipped_files import OPERATOR, crd_files, samples
 from dra_simulator.problems import InputProblem, UnusableInputError
 
@@ -40,6 +41,7 @@ def run_install(arguments: argparse.Namespace) -> int:
     texts = [] if arguments.no_crds else [path.read_text(encoding="utf-8") for path in crd_files(without)]
     if not arguments.crds:
         objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
+        objects = with_shards(objects, arguments.shards)
         if FRACTIONS in without:
             objects = [one for one in objects if one["metadata"]["name"] != POLICY_NAME]
         texts.append(yaml.dump_all(objects, Dumper=KubectlDumper, sort_keys=False, width=120))
@@ -89,6 +91,8 @@ def _tagged(image: str) -> str:
 def _refuse_unusable(shipped: Mapping[str, str], settings: Mapping[str, str]) -> None:
     problems = [*unknown_variables(settings)]
     problems += [f"{name} is set by the manifests: use the Helm chart" for name in sorted(OF_ONE_POD & settings.keys())]
+    if "DRA_SHARD" in settings:
+        raise UnusableInputError(InputProblem("--set", "setting", "-", "DRA_SHARD differs by Deployment: use --shard"))
     try:
         before, after = (Settings.from_environment(given) for given in (shipped, {**shipped, **settings}))
     except SettingsError as error:

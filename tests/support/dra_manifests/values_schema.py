@@ -5,9 +5,21 @@ from typing import get_args
 
 from dra_controlplane.client import Json
 from dra_operator.settings import SETTINGS, Role, Setting
+from dra_scheduling.model.shards import SHARD_NAME
+from dra_simulator.install.shard_objects import RESERVED_SHARDS
 
 FIXED = frozenset(
-    {"roles", "leader_elect", "http_address", "namespace", "identity", "kubeconfig", "context", "default_queue"}
+    {
+        "roles",
+        "leader_elect",
+        "http_address",
+        "namespace",
+        "identity",
+        "kubeconfig",
+        "context",
+        "default_queue",
+        "shard",
+    }
     | {f"cluster_api_{one}" for one in ("namespace", "cluster", "kinds", "kubeconfig")}
 )
 """Settings that the chart or the pod decides."""
@@ -48,6 +60,8 @@ def values_schema() -> Json:
             pod=_defined("pod"),
         ),
     }
+    of_shard = {name: rule for name, rule in definitions["role"]["properties"].items() if name != "enabled"}
+    shard = _object(name={**TEXT, "pattern": SHARD_NAME, "not": {"enum": list(RESERVED_SHARDS)}}, **of_shard)
     values = _object(
         image=_object(
             repository=REPOSITORY,
@@ -59,6 +73,7 @@ def values_schema() -> Json:
         crds=_object(own=FLAG, kai=FLAG, karpenter=FLAG),
         settings=_defined("settings"),
         roles=_object(**{role.value: _defined("role") for role in Role}),
+        shards={"type": "array", "items": {**shard, "required": ["name"]}},
         pod=_defined("pod"),
         clusterApi=_object(
             cluster=TEXT,

@@ -15,7 +15,7 @@ from dra_kube.api import JSON, Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.runtime import Runtime
-from dra_operator.watch.session import ERROR_PAUSE, WatchStream, take_page
+from dra_operator.watch.session import ERROR_PAUSE, LIST_PAUSE, WatchStream, take_page
 from dra_operator.watch.tuning import CHUNK, REQUEST_SECONDS, SILENT_SECONDS, WATCH_SECONDS, Forever
 from dra_soak.network import Link, OpenWatch
 
@@ -30,7 +30,9 @@ class Reflector:
     def __init__(self, runtime: Runtime, resource: Resource, link: Link) -> None:
         self._runtime, self._resource, self._link = runtime, resource, link
         self._watch = runtime.watches[resource.kind]
-        self._path = f"{resource.path}?"
+        self._path = f"{resource.path}?" + (
+            f"labelSelector={quote(self._watch.selector)}&" if self._watch.selector else ""
+        )
         self._version = ""
         self._silence: asyncio.TimerHandle | None = None
 
@@ -44,6 +46,8 @@ class Reflector:
 
     async def _list(self) -> bool:
         token = ""
+        while not self._runtime.watches.may_list(self._resource.kind):  # noqa: ASYNC110  as the session does
+            await asyncio.sleep(LIST_PAUSE)
         while (content := await self._page(token)) is not None:
             metadata = take_page(self._watch, content, first=not token)["metadata"]
             self._version, token = metadata["resourceVersion"], metadata.get("continue", "")

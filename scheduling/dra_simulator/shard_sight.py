@@ -1,0 +1,59 @@
+"""Turns the changes of a whole cluster into those that one shard's scheduler sees."""
+
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kept_queue import kept_queue
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard, ShardScope, group_of, id_of_group
+from dra_scheduling.wire import KubernetesObject
+
+Kind = type[KubernetesObject]
+SHOWN_SHARDS = 5
+
+
+class ShardSight:
+    """Unlike the operator it drops nothing to save memory, so it need not fetch anything later."""
+
+    def __init__(self, shard: Shard, scheduler_names: frozenset[str]) -> None:
+        self.scope = ShardScope(shard, scheduler_names)
+        self._followed: dict[tuple[Kind, ObjectKey], KubernetesObject] = {}
+        self._dependents: dict[str, set[ObjectKey]] = {}
+        """The pods that have named a group or a queue."""
+
+    def changes(
+        self, kind: Kind, key: ObjectKey, value: KubernetesObject | None, pods: Mapping[ObjectKey, Pod]
+    ) -> Iterator[tuple[Kind, ObjectKey, KubernetesObject | None]]:
+        """Yield the change as the shard sees it, and those that follow for the `pods` that it has seen."""
+        yield kind, key, None if value is None else self.scope.seen(value)
+        if isinstance(value, Pod):
+            for name in filter(None, (group_of(value), kept_queue(value))):
+                self._dependents.setdefault(name, set()).add(key)
+        last = value or self._followed.pop((kind, key), None)
+        if not isinstance(last, Queue | PodGroup | KubernetesPodGroup):
+            return
+        if value is not None:
+            self._followed[kind, key] = value
+        if self.scope.follow(last, is_gone=value is None):
+            names = self._dependents.get(last.name if isinstance(last, Queue) else id_of_group(last), ())
+            yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
+
+
+def shards_among(nodes: Iterable[Node], label: str) -> list[str]:
+    """Return the shards of the nodes; none if no node has the label."""
+    found = {Shard(DEFAULT_SHARD, label).named_in(one.metadata.labels) for one in nodes}
+    return [] if found == {DEFAULT_SHARD} else sorted(found)
+
+
+def mention_shards(shards: Sequence[str], label: str, remedy: str) -> None:
+    """Say on standard error that the answer ignores these shards, if there are several."""
+    if len(shards) > 1:
+        sys.stderr.write(
+            f"note: the label {label} divides the nodes into the shards {in_short(shards, SHOWN_SHARDS)}, but this "
+            f"answer takes them as one cluster. For the shares and decisions of a shard, {remedy}\n"
+        )

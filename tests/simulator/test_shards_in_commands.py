@@ -1,0 +1,116 @@
+"""What `dra` says about a cluster that a label divides."""
+
+import json
+
+import pytest
+from msgspec.structs import replace
+
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.queues import Queue, QueueSpec
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.wire import write
+from dra_simulator.__main__ import main
+from dra_simulator.doctor.shard_checks import shard_findings
+from dra_simulator.testing.builders import node, pod
+
+NAMES = frozenset({"dra-scheduler"})
+SHARDS = [Shard("default"), Shard("a"), Shard("b")]
+JOB = (OwnerReference("batch/v1", "Job", "train", "job-uid", controller=True),)
+
+
+def of(shard, value, owners=(), **labels):
+    labels = value.metadata.labels | labels | ({SHARD_LABEL: shard} if shard is not None else {})
+    return replace(value, metadata=replace(value.metadata, labels=labels, owner_references=owners))
+
+
+def on(name, value):
+    return replace(value, spec=replace(value.spec, node_name=name))
+
+
+def queue(name, parent=""):
+    return Queue(ObjectMeta(name=name), QueueSpec(parent_queue=parent))
+
+
+WHOLE = [node("n"), of("a", node("na")), of("b", node("nb")), of("a", pod("p")), on("nb", of("b", pod("q")))]
+FINDINGS = {
+    "nothing": ([], SHARDS, [], []),
+    "pod of nobody": ([of("c", pod("x"))], SHARDS, [], ["error: 1 pending pod in no shard: default/x (c)"]),
+    "default by name": ([of("default", node("x"))], SHARDS, [], ['warning: 1 node in no shard: x ("default")']),
+    "no default": (
+        [pod("x")],
+        SHARDS[1:],
+        [],
+        ["warning: there is no default shard", "error: 1 pending pod in no shard", "warning: 1 node in no shard"],
+    ),
+    "rollout": ([], SHARDS, ["old"], ["warning: a scheduler without a shard overlaps all shards"]),
+    "two labels": (
+        [of("a", node("x"), zone="z")],
+        [*SHARDS, Shard("z", "zone")],
+        [],
+        ["error: shards can overlap", "error: 1 node in several shards: x"],
+    ),
+    "moved node": (
+        [on("nb", of("a", pod("x")))],
+        SHARDS,
+        [],
+        ["warning: 1 pod on a node that has changed its shard: default/x of shard a on nb of shard b"],
+    ),
+    "torn job": (
+        [of("a", pod("x"), JOB), of("b", pod("y"), JOB)],
+        SHARDS,
+        [],
+        ["warning: 1 job with pods in several shards: Job default/train (a, b)"],
+    ),
+    "queues": (
+        [queue("top"), of("a", queue("team", "top")), of("b", pod("x"), **{QUEUE_LABEL: "team"})],
+        SHARDS,
+        [],
+        [
+            "warning: 1 pod in a Queue of another shard: default/x of shard b in team of shard a",
+            "error: 1 Queue with a parent in another shard: team",
+        ],
+    ),
+}
+
+
+@pytest.mark.parametrize(("more", "shards", "whole", "expected"), FINDINGS.values(), ids=FINDINGS)
+def test_the_doctor_names_what_is_wrong_with_the_division(more, shards, whole, expected) -> None:
+    first, *found = shard_findings(shards, NAMES, [*WHOLE, *more], whole)
+    assert "a (" in first.message
+    assert len(found) == len(expected), found
+    for one, start in zip(found, expected, strict=True):
+        assert f"{one.status}: {one.message}".startswith(start)
+
+
+@pytest.fixture
+def dra(tmp_path, capsys):
+    path = tmp_path / "cluster.json"
+    path.write_text(
+        json.dumps({"apiVersion": "v1", "kind": "List", "items": [*map(write, WHOLE), write(of("c", pod("x")))]})
+    )
+
+    def run(*words):
+        main([*words, "-f", str(path)])
+        return capsys.readouterr()
+
+    return run
+
+
+def test_explain_asks_only_the_nodes_of_the_pods_shard(dra) -> None:
+    assert "Shard a has 1 of 3 nodes" in dra("explain", "pod/p").out
+    assert "na" in (asked := dra("explain", "pod/p", "-o", "json").out)
+    assert '"nb"' not in asked
+    assert "Shard c has 0 of 3 nodes" in dra("explain", "pod/x").out
+    assert '"nb"' in dra("explain", "pod/p", "-o", "json", "--shard-label", "none").out
+
+
+def test_other_commands_take_a_shard_or_say_that_they_have_none(dra, tmp_path, capsys) -> None:
+    assert "into the shards a, b, default" in dra("gangs").err
+    assert not dra("gangs", "--shard", "a").err
+    (tmp_path / "a.json").write_text(dra("dump", "--shard", "a", "-o", "json").out)
+    main(["simulate", str(tmp_path / "a.json"), "-o", "json"])
+    answer = capsys.readouterr()
+    assert ('"na"' in answer.out, "default/x" in answer.out, answer.err) == (True, False, "")
+    main(["simulate", str(tmp_path / "cluster.json")])
+    assert "dra dump --shard" in capsys.readouterr().err

@@ -1,0 +1,284 @@
+"""Shards on the virtual clock: the operator's own runtime for each, one binder, and the API server in memory."""
+
+from asyncio import sleep
+
+import pytest
+
+from dra_histories.checker.events import QueueSet
+from dra_histories.manifests import DRIVER, NAMESPACE, RESOURCES, claim_spec, manifest, queue_object
+from dra_kube.api import MERGE_PATCH
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import WRITER_LABEL
+from dra_scheduling.model.slices import ResourceSlice
+from dra_soak.network import FaultRates
+from dra_soak.replica import Replica
+from dra_soak.sharded_site import SHARDS, ShardedSite, shard_labels
+
+NODE_A = "/api/v1/nodes/a"
+PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
+GROUPS = f"/apis/scheduling.run.ai/v2alpha2/namespaces/{NAMESPACE}/podgroups"
+LOW = {"priorityClassName": "low"}
+
+
+def site_of(seed=0, gpus=2, **environment):
+    site = ShardedSite(seed, gpus, **environment)
+    for name, value in (("low", 10), ("high", 90)):
+        site.server.put(manifest("scheduling.k8s.io/v1", "PriorityClass", name, value=value))
+    return site
+
+
+def add_group(site, name, shard, members):
+    metadata = {"namespace": NAMESPACE, "labels": shard_labels(shard)}
+    site.server.put(manifest("scheduling.run.ai/v2alpha2", "PodGroup", name, metadata, spec={"minMember": members}))
+
+
+def member(group):
+    return {"annotations": {POD_GROUP_ANNOTATION: group}}
+
+
+def add_queue(site, name, shard, quota):
+    queue = queue_object(QueueSet(name=name, parent="", quota=quota, limit=float("inf"), weight=1))
+    queue["metadata"]["labels"] = shard_labels(shard)
+    site.server.put(queue)
+
+
+def writes_of(site):
+    """Return a list that is filled with the writer and the path of each later write, except those of Leases."""
+    found = []
+    for name, one in site.replicas.items():
+        one.before_write = lambda _, path, name=name: "/leases" in path or found.append((name, path))
+    return found
+
+
+def test_each_shard_places_its_pods_on_its_nodes_and_keeps_nothing_of_the_others() -> None:
+    async def story(site):
+        for shard in SHARDS:
+            for number in range(3):
+                site.add_pod(f"{shard}-{number}", shard)
+        site.add_pod("nobodys", "c")
+        await sleep(5)
+        placed = {f"{shard}-{number}": shard if number < 2 else "" for shard in SHARDS for number in range(3)}
+        assert site.places() == {**placed, "nobodys": ""}
+        for restart in (False, True):
+            if restart:
+                site.replicas["a"].kill()
+                site.replicas["a"].start()
+                await sleep(3)
+            assert site.kept("a", Node) == site.kept("a", ResourceSlice) == {"a"}
+            assert site.kept("a", Pod) == {"a-0", "a-1", "a-2"}
+            assert len(site.kept("a", ResourceClaim)) == 2
+        await sleep(130)
+        # The audit of quiet watches misses nothing.
+        assert not [line for one in site.replicas.values() for line in one.log if "missed" in line]
+        assert {name for _, name in site.server.objects("deviceusages")} == {"default", "shard-a", "shard-b"}
+
+    site_of().run(story)
+
+
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("supply", ["devices", "counters"])
+def test_devices_that_all_shards_reach_are_given_once_and_all_of_them(supply, seed) -> None:
+    site = site_of(seed, gpus=0)
+    pool = {"name": "fabric", "generation": 1, "resourceSliceCount": 1 + (supply == "counters")}
+    spec = {"driver": DRIVER, "allNodes": True, "pool": pool}
+    devices = [{"name": f"gpu-{number}"} for number in range(4)]
+    if supply == "counters":
+        drawn = {"consumesCounters": [{"counterSet": "card", "counters": {"memory": {"value": "1"}}}]}
+        devices = [{"name": f"part-{number}", **drawn} for number in range(9)]
+        counters = [{"name": "card", "counters": {"memory": {"value": "4"}}}]
+        site.server.put(manifest(RESOURCES, "ResourceSlice", "counters", spec={**spec, "sharedCounters": counters}))
+    site.server.put(manifest(RESOURCES, "ResourceSlice", "fabric", spec={**spec, "devices": devices}))
+    most = []
+    site.server.store.listeners.append(lambda _: most.append(sum(map(bool, site.places().values()))))
+
+    async def story(site):
+        for one in site.replicas.values():
+            one.rates = FaultRates(lagging_watch=0.3, longest_delay=2)
+        for number in range(9):
+            site.add_pod(f"p{number}", SHARDS[number % 3])
+        await sleep(60)
+        assert max(most) == most[-1] == len(set(site.devices())) == len(site.devices()) == 4
+
+    site.run(story)
+
+
+def test_a_claim_that_pods_of_two_shards_share_is_allocated_once_and_no_victim_frees_it() -> None:
+    site = site_of(gpus=0)
+    pool = {"name": "fabric", "generation": 1, "resourceSliceCount": 1}
+    spec = {"driver": DRIVER, "allNodes": True, "pool": pool, "devices": [{"name": "gpu-0"}]}
+    site.server.put(manifest(RESOURCES, "ResourceSlice", "fabric", spec=spec))
+    site.server.put(manifest(RESOURCES, "ResourceClaim", "shared", {"namespace": NAMESPACE}, spec=claim_spec(1)))
+
+    async def story(site):
+        for shard in "ab":
+            site.add_pod(shard, shard, gpus=0, resourceClaims=[{"name": "gpu", "resourceClaimName": "shared"}], **LOW)
+        await sleep(20)
+        site.add_pod("urgent", "a", priorityClassName="high")
+        await sleep(20)
+        assert (site.places(), site.devices()) == ({"a": "a", "b": "b", "urgent": ""}, ["fabric/gpu-0"])
+
+    site.run(story)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_a_node_that_changes_its_shard_keeps_its_gang_with_room_and_devices(restart) -> None:
+    async def story(site):
+        site.add_node("a2", "a", gpus=1)
+        add_group(site, "gang", "default", 3)
+        for number in range(3):
+            site.add_pod(f"g{number}", "a", cpu=20, meta=member("gang"), **LOW)
+        site.add_pod("daemon", "default", gpus=0, cpu=20, nodeName="a", schedulerName="default-scheduler")
+        site.add_pod("full", "b", gpus=2, cpu=64, priorityClassName="high")
+        await sleep(5)
+        before = site.places()
+        assert all(before.values())
+        site.add_pod("gpu", "b", priorityClassName="high")
+        site.add_pod("large", "b", gpus=0, cpu=5, priorityClassName="high")
+        site.add_pod("small", "b", gpus=0, cpu=4)
+        await sleep(2)
+        written = writes_of(site)
+        site.move(NODE_A, "b")
+        await sleep(5)
+        for one in site.replicas.values() if restart else ():
+            one.kill()
+            one.start()
+        await sleep(200)
+        assert site.places() == {**before, "gpu": "", "large": "", "small": "a"}
+        assert not [one for one in written if "bindrequests" in one[1]]
+        for name in before.keys() - {"full"}:
+            site.remove_pod(name)
+        await sleep(5)
+        assert site.places() == {"full": "b", "gpu": "a", "large": "a", "small": "a"}
+
+    site_of().run(story)
+
+
+def test_a_node_is_not_used_before_what_runs_on_it_is_known() -> None:
+    async def story(site):
+        site.add_pod("runs", "a", gpus=0, cpu=64)
+        site.add_pod("full", "b", gpus=0, cpu=64)
+        site.add_pod("waits", "b", gpus=0, cpu=1)
+        await sleep(3)
+        handle = site.server.handle
+        site.server.handle = lambda *asked: (500, {}) if asked[:2] == ("GET", f"{PODS}/runs") else handle(*asked)
+        site.move(NODE_A, "b")
+        await sleep(20)
+        assert site.kept("b", Node) == {"b"}
+        site.server.handle = handle
+        await sleep(60)
+        assert (site.kept("b", Node), site.places()["waits"]) == ({"a", "b"}, "")
+
+    site_of().run(story)
+
+
+def test_a_bind_that_is_under_way_when_its_node_moves_keeps_its_place() -> None:
+    async def story(site):
+        site.add_pod("full", "b", gpus=2, cpu=64)
+        await sleep(2)
+        site.replicas["binder"].pause(8)
+        site.add_pod("first", "a", cpu=60)
+        await sleep(1)
+        site.move(NODE_A, "b")
+        site.add_pod("second", "b", gpus=0, cpu=60)
+        await sleep(30)
+        assert site.places() == {"full": "b", "first": "a", "second": ""}
+
+    site_of().run(story)
+
+
+def test_the_cool_down_of_a_device_moves_with_its_node() -> None:
+    async def story(site):
+        site.add_pod("full", "b", gpus=2)
+        site.add_pod("forced", "a", gpus=2)
+        await sleep(3)
+        running = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {}}}]}
+        site.server.call("PATCH", f"{PODS}/forced/status", {"status": running}, MERGE_PATCH)
+        await sleep(1)
+        site.remove_pod("forced")
+        await sleep(2)
+        assert site.server.find("holdsets", "a")["metadata"]["labels"] == {WRITER_LABEL: "a"}
+        site.move(NODE_A, "b")
+        site.add_pod("next", "b")
+        await sleep(20)
+        assert site.places()["next"] == ""
+        await sleep(15)
+        assert (site.places()["next"], site.server.objects("holdsets")) == ("a", {})
+
+    site_of().run(story)
+
+
+@pytest.mark.parametrize("group_first", [False, True])
+def test_pods_follow_the_label_of_the_group_that_they_name_and_one_shard_writes_about_them(group_first) -> None:
+    async def story(site):
+        if group_first:
+            add_group(site, "gang", "b", 2)
+            await sleep(1)
+        for name in ("g0", "g1"):
+            site.add_pod(name, "default", meta=member("gang"))
+        await sleep(2)
+        written = writes_of(site)
+        if not group_first:
+            add_group(site, "gang", "b", 2)
+        add_group(site, "unlabelled", "default", 2)
+        site.add_pod("lonely", "a", meta=member("unlabelled"))
+        await sleep(30)
+        assert site.places() == {"g0": "b", "g1": "b", "lonely": ""}
+        assert {name for name, path in written if path.startswith(f"{GROUPS}/gang/")} <= {"b"}
+        assert {name for name, path in written if path.startswith(f"{GROUPS}/unlabelled/")} == {"a"}
+
+    site_of().run(story)
+
+
+def test_the_pods_of_a_queue_that_changes_its_shard_are_not_reclaimed() -> None:
+    async def story(site):
+        add_queue(site, "moves", "a", 2)
+        add_queue(site, "stays", "a", 2)
+        await sleep(1)
+        site.add_pod("runs", "a", gpus=2, meta={"labels": {QUEUE_LABEL: "moves"}}, **LOW)
+        await sleep(3)
+        site.move("/apis/scheduling.run.ai/v2/queues/moves", "b")
+        site.add_pod("wants", "a", meta={"labels": {QUEUE_LABEL: "stays"}})
+        await sleep(60)
+        assert site.places() == {"runs": "a", "wants": ""}
+        site.server.call("DELETE", "/apis/scheduling.run.ai/v2/queues/moves")
+        await sleep(60)
+        assert site.places()["runs"] == "evicted"
+
+    site_of().run(story)
+
+
+def test_shards_wait_while_a_scheduler_of_the_whole_cluster_leads() -> None:
+    async def story(site):
+        whole = Replica(site.network, "whole", site.dice, {"DRA_ROLES": "scheduler"})
+        whole.start()
+        await sleep(6)
+        assert (whole.leads, [site.replicas[name].leads for name in SHARDS]) == ({"scheduler"}, [set()] * 3)
+        whole.kill()
+        await sleep(10)
+        assert not site.replicas["a"].leads
+        site.add_pod("p", "a")
+        await sleep(15)
+        assert site.places() == {"p": "a"}
+
+    site_of().run(story)
+
+
+def test_only_the_default_shard_writes_the_default_queue_and_templates_of_fractions() -> None:
+    site = site_of(DRA_DEFAULT_QUEUE='{"gpu": {"quota": -1, "limit": -1}}')
+    shareable = {"name": "gpu-0", "allowMultipleAllocations": True, "capacity": {"memory": {"value": "80Gi"}}}
+    pool = {"name": "shared", "generation": 1, "resourceSliceCount": 1}
+    spec = {"driver": DRIVER, "nodeName": "b", "pool": pool, "devices": [shareable]}
+    site.server.put(manifest(RESOURCES, "ResourceSlice", "shared", spec=spec))
+    written = writes_of(site)
+
+    async def story(site):
+        site.add_pod(
+            "half", "b", gpus=0, resourceClaims=[{"name": "gpu", "resourceClaimTemplateName": "gpu-fraction-0.5"}]
+        )
+        await sleep(30)
+        assert [name for _, name in site.server.objects("resourceclaimtemplates")] == ["gpu-fraction-0.5"]
+        assert {name for name, path in written if "/queues/" in path or "templates" in path} == {"default"}
+
+    site.run(story)
