@@ -3,7 +3,7 @@ groups:
 - name: dra-scheduler
   rules:
   - alert: DraSchedulerNoLeader
-    expr: max by (role) (dra_scheduler_leading) < 1 or absent(dra_scheduler_leading{role="scheduler"})
+    expr: max by (role) (dra_scheduler_leading) < 1 or absent(dra_scheduler_leading{role=~"scheduler.*"})
     for: 2m
     labels:
       severity: critical
