@@ -50,10 +50,15 @@ def shards_among(nodes: Iterable[Node], label: str) -> list[str]:
     return [] if found == {DEFAULT_SHARD} else sorted(found)
 
 
+def shards_note(shards: Sequence[str], label: str, remedy: str) -> str:
+    """Return that an answer ignores these shards."""
+    return (
+        f"The label {label} divides the nodes into the shards {in_short(shards, SHOWN_SHARDS)}, but they are shown "
+        f"as one cluster. For the shares and decisions of a shard, {remedy}."
+    )
+
+
 def mention_shards(shards: Sequence[str], label: str, remedy: str) -> None:
-    """Say on standard error that the answer ignores these shards, if there are several."""
+    """Say that on standard error, if there are several."""
     if len(shards) > 1:
-        sys.stderr.write(
-            f"note: the label {label} divides the nodes into the shards {in_short(shards, SHOWN_SHARDS)}, but this "
-            f"answer takes them as one cluster. For the shares and decisions of a shard, {remedy}\n"
-        )
+        sys.stderr.write(f"note: {shards_note(shards, label, remedy)}\n")

@@ -21,7 +21,10 @@ JOB = (OwnerReference("batch/v1", "Job", "train", "job-uid", controller=True),)
 
 def of(shard, value, owners=(), **labels):
     labels = value.metadata.labels | labels | ({SHARD_LABEL: shard} if shard is not None else {})
-    return replace(value, metadata=replace(value.metadata, labels=labels, owner_references=owners))
+    metadata = replace(
+        value.metadata, labels=labels, owner_references=owners, creation_timestamp="2026-01-01T00:00:00Z"
+    )
+    return replace(value, metadata=metadata)
 
 
 def on(name, value):
@@ -98,10 +101,10 @@ def dra(tmp_path, capsys):
 
 
 def test_explain_asks_only_the_nodes_of_the_pods_shard(dra) -> None:
-    assert "Shard a has 1 of 3 nodes" in dra("explain", "pod/p").out
+    assert "Shard a has 1 of 3 nodes" in dra("explain", "pod/p", "-o", "wide").out
     assert "na" in (asked := dra("explain", "pod/p", "-o", "json").out)
     assert '"nb"' not in asked
-    assert "Shard c has 0 of 3 nodes" in dra("explain", "pod/x").out
+    assert "Shard c has 0 of 3 nodes" in dra("explain", "pod/x", "-o", "wide").out
     assert '"nb"' in dra("explain", "pod/p", "-o", "json", "--shard-label", "none").out
 
 

@@ -9,11 +9,12 @@ from typing import NamedTuple
 
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue
 from dra_simulator.escaping import escaped
 from dra_simulator.launch.nodeclaim_progress import age_text
 from dra_simulator.problems import UnusableInputError
+from dra_simulator.shard_sight import shards_note
 from dra_simulator.snapshots import Snapshot
 from dra_simulator.ui.page_contract import Later, PageError, PageFunction, PageRequest, Rendering
 from dra_simulator.ui.page_urls import PageUrls, request_for
@@ -36,6 +37,12 @@ class HtmlPage(NamedTuple):
 
     status: int
     html: str
+
+
+def _shard_notices(snapshot: Snapshot) -> list[PageNotice]:
+    shards = snapshot.unchosen_shards
+    text = shards_note(shards, snapshot.shard_label, "start dra ui with --shard NAME")
+    return [PageNotice("shards", "info", "This cluster has shards", text)] if len(shards) > 1 else []
 
 
 class WebSite:
@@ -79,7 +86,7 @@ class WebSite:
             "now": self.snapshot.now,
             # First, so that a notice which comes in between is sent again and not lost.
             "site_version": self.version,
-            "notices": self.notices,
+            "notices": [*self.notices, *self.snapshot.kept(_shard_notices, Node)],
             "queue_mark": self._queue_marks,
             "namespaces": self._namespaces,
         }
