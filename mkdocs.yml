@@ -46,6 +46,7 @@ nav:
       - operate/doctor.md
       - operate/tenants.md
       - operate/sole-scheduler.md
+      - operate/shards.md
       - operate/troubleshooting.md
   - Reference:
       - reference/cli.md

@@ -4,7 +4,6 @@
 and takes it in with the operator's intake, cache and loop. Kopf and HTTP are left out.
 """
 
-import asyncio
 import gc
 import os
 import subprocess
@@ -39,7 +38,7 @@ from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.wire import KubernetesObject
 
 Json = world.Json
-NODES = 2_000
+NODES = 5_000
 SHARDS = (DEFAULT_SHARD, "b", "c", "d")
 PODS, DAEMONS, WITH_DEVICE, NEW = 30, 3, 6, 2
 """For each node: its running pods, those of DaemonSets and those with a GPU among them, and the pods to decide."""
@@ -224,8 +223,7 @@ class _Process:
         return (time.process_time() - began) / len(lines) * 1e6
 
 
-async def _measured(nodes: int, name: str) -> ShardCost:
-    gc.disable()
+def _measured(nodes: int, name: str) -> ShardCost:
     shard = Shard(name) if name else None
     process = _Process(shard)
     idle = cost(os.getpid()).peak_mib
@@ -250,5 +248,12 @@ async def _measured(nodes: int, name: str) -> ShardCost:
     )
 
 
+def main(nodes: int, name: str) -> None:
+    """Print the figures. A first, tiny cluster pays what only the first decision costs, such as CEL's grammar."""
+    gc.disable()
+    _measured(1, "")
+    sys.stdout.buffer.write(msgspec.json.encode(_measured(nodes, name)))
+
+
 if __name__ == "__main__":
-    sys.stdout.buffer.write(msgspec.json.encode(asyncio.run(_measured(int(sys.argv[1]), "".join(sys.argv[2:])))))
+    main(int(sys.argv[1]), "".join(sys.argv[2:]))
