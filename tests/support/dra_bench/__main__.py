@@ -70,8 +70,6 @@ SECTIONS: Mapping[str, Section] = {
     **BINDS_WITHOUT_DEVICES,
     "start-up": Section(startup.measure, startup.table, ("size",)),
     "full-size": Section(full_size.measure, full_size.table, ("size",)),
-    "start-up": Section(partial(startup.measure, startup.PLAIN), startup.table, ("size",)),
-    "operator-memory": Section(partial(startup.measure, startup.WITH_TERMS), startup.table, ("size",)),
     "shards": Section(shard_costs.measure, shard_costs.table, ("size",)),
     "searches": Section(searches.measure, searches.table),
     "one-pod": Section(sweeps.measure, sweeps.table),

@@ -192,6 +192,8 @@ class _Process:
         """Return the seconds, without those for making up the objects."""
         watch, seconds, is_first = self.watches[kind], 0.0, True
         watch.take_entries = lambda entries: self.intake.take_entries(kind, entries)
+        if watch.drops is None:
+            watch.take_values = lambda values: self.intake.take_values(kind, values)
         while page := list(islice(items, CHUNK)):
             for one in page:
                 one["metadata"] = {"uid": one["metadata"]["name"], **one["metadata"], "resourceVersion": "1"}
