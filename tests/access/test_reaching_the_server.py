@@ -12,8 +12,8 @@ import pytest
 from aiohttp import web
 
 from dra_access.connection import connect
+from dra_apiserver.http_front import HttpFront
 from dra_cases.command import dra
-from dra_cases.server import ListServer
 from dra_cluster.logins import V1, LoginPlugin, tunnelling, write_kubeconfig
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
@@ -329,9 +329,9 @@ def test_dra_lists_again_after_a_watch_has_expired(tmp_path: Path, monkeypatch: 
         (403, {"message": "pods is forbidden"}),
     ]
     monkeypatch.setattr("dra_simulator.access.PAUSE_SECONDS", 0)
-    monkeypatch.setattr(ListServer, "answer", lambda *_: answers.pop(0))
+    monkeypatch.setattr(HttpFront, "answer", lambda *_: answers.pop(0))
     seen: list[tuple[str, bool]] = []
-    with ListServer([]) as server, pytest.raises(UnusableInputError, match="pods is forbidden"):
+    with HttpFront([]) as server, pytest.raises(UnusableInputError, match="pods is forbidden"):
         seen.extend(
             (key.name, value is not None)
             for batch in LiveCluster(None, str(server.kubeconfig(tmp_path))).follow(Pod)

@@ -295,7 +295,10 @@ async def names_and_namespaces_are_checked(talk: Conversation) -> None:
 async def an_event_is_counted_up(talk: Conversation) -> None:
     regarding = {"kind": "Pod", "name": "p", "namespace": talk.namespace}
     event = {"apiVersion": "v1", "kind": "Event", "metadata": {"name": "p.1"}, "involvedObject": regarding, "count": 1}
-    assert talk.call("PATCH", talk.path_of(talk.create(event)), {"count": 2}, STRATEGIC_PATCH)["count"] == 2
+    path = talk.path_of(talk.create(event | {"source": {"component": "ours"}}))
+    assert talk.call("PATCH", path, {"count": 2}, STRATEGIC_PATCH)["count"] == 2
+    lists = (talk.call("GET", f"{path.rpartition('/')[0]}?fieldSelector=source={one}") for one in ("ours", "theirs"))
+    assert [len(one["items"]) for one in lists] == [1, 0]
 
 
 @story

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_cases.command import dra
-from dra_cases.server import ListServer
 
 SHELLS = {
     "bash": (["--norc", "-i"], 'eval "$(dra completion bash)"'),
@@ -40,14 +40,19 @@ TYPED = {
         ("explain pod ", "trainer :4"),
         ("explain po/t", "po/trainer :4"),
         ("explain pod trainer ", ":4"),
-        ("claims -n ", "team-a :4"),
+        ("claims -n ", "default kube-node-lease kube-public kube-system team-a :4"),
         ("--context nowhere explain pod ", ":4"),
         ("nonsense ", ":4"),
     ],
 )
 def test_the_last_word_is_completed(line: str, answer: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    pod = {"kind": "Pod", "metadata": {"name": "trainer", "namespace": "default"}, "spec": {"containers": []}}
-    with ListServer([pod, {"kind": "Namespace", "metadata": {"name": "team-a"}}]) as server:
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "trainer", "namespace": "default"},
+        "spec": {"containers": []},
+    }
+    with HttpFront([pod, {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team-a"}}]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("__complete", *line.split(" "))
 

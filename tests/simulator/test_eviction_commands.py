@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.shorthand import Json, merged
 from dra_cases.command import as_list, dra
-from dra_cases.server import ListServer
 from dra_scheduling.basics.times import time_of
 
 ROOT = Path(__file__).parents[2]
@@ -93,7 +93,7 @@ def test_a_victim_is_explained_with_its_replacement() -> None:
 @pytest.mark.parametrize(("gpus", "text"), [(1, "fits on n1 without default/victim"), (4, "PodDisruptionBudget")])
 def test_a_live_pod_says_who_has_to_go(gpus: int, text: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     world = merged(WORLD, {"pods": {"high": {"gpus": gpus}}})
-    with ListServer([*gpu_classes(), *gpu_manifests(world)]) as server:
+    with HttpFront([*gpu_classes(), *gpu_manifests(world)]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("explain", "pod", "high")
 

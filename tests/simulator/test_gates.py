@@ -5,9 +5,9 @@ from pathlib import Path
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_cases import cases
 from dra_cases.command import dra
-from dra_cases.server import ListServer
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write
 from dra_simulator.complete import complete
@@ -56,7 +56,7 @@ def test_a_live_cluster_is_explained_with_the_same_features(tmp_path: Path, monk
     found = next(case for case in cases() if str(case.path) == WORLD)
     manifests = tuple(Manifest(file=found.name, raw=raw) for raw in found.objects)
     world = complete(Loaded(manifests=manifests))
-    with ListServer([write(value) for value in world.objects]) as server:
+    with HttpFront([write(value) for value in world.objects]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         told = [dra("explain", "pod", world.of(Pod)[0].metadata.name, *words).out for words in ((), (OFF,))]
 

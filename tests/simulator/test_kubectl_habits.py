@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_apiserver.http_front import HttpFront
 from dra_cases.command import as_list, dra
-from dra_cases.server import ListServer
 from dra_controlplane.client import ApiClient, ApiError
 from dra_scheduling import __version__
 from dra_simulator.arguments import ALL_COMMANDS, parser
@@ -190,11 +190,6 @@ def test_the_help_of_a_command_has_a_description_and_examples(command) -> None:
     assert any(command.name in line and line in ended.out for _, line in command.examples)
 
 
-class _OneKindOfGroup(ListServer):
-    def answer(self, path: str) -> tuple[int, dict[str, object]]:
-        return (404, {}) if "scheduling.k8s.io" in path and "podgroups" in path else super().answer(path)
-
-
 def calls_in(example: str) -> list[list[str]]:
     """Return the words of each call of `dra` in a pipeline."""
     parts = example.removeprefix('eval "$(').removesuffix(')"').split(" | ")
@@ -215,7 +210,7 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
         shutil.copy(CLUSTER, copy)
     Path("new-job.yaml").write_text(json.dumps(JOB))
     Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
-    with _OneKindOfGroup(yaml.safe_load(dra("dump", "-f", "cluster.yaml").out)["items"]) as server:
+    with HttpFront(yaml.safe_load(dra("dump", "-f", "cluster.yaml").out)["items"]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         text = ""
         for words in calls:

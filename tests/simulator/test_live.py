@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
-from dra_cases.server import ListServer
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_operator.api_resources import BY_PATH
@@ -34,9 +34,9 @@ def objects(name: str) -> list[dict[str, object]]:
 
 
 @pytest.fixture
-def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ListServer]:
+def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[HttpFront]:
     """A server with everything of the cases, each in a namespace of its own."""
-    with ListServer(objects("pod-follows-its-allocated-claim")) as server:
+    with HttpFront(objects("pod-follows-its-allocated-claim")) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         yield server
 
@@ -46,7 +46,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ListServ
 def test_a_dump_simulates_like_the_cluster_it_is_of(
     name: str, form: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with ListServer(objects(name)) as server:
+    with HttpFront(objects(name)) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         dumped = dra("dump", "-o", form)
     assert dumped.code == 0
@@ -54,7 +54,7 @@ def test_a_dump_simulates_like_the_cluster_it_is_of(
 
 
 def test_a_named_kubeconfig_comes_before_a_service_account(
-    server: ListServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    server: HttpFront, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / "token").write_text("of-the-pod")
     monkeypatch.setattr("dra_access.kubeconfig.ACCOUNT", tmp_path)
@@ -68,7 +68,7 @@ def test_what_a_cycle_sees_is_what_is_read() -> None:
 
 
 def test_taint_rules_are_read_where_there_are_some(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with ListServer([], refusals={"devicetaintrules": 404}) as server:
+    with HttpFront([], refusals={"devicetaintrules": 404}) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         assert dra("dump").code == 0
     asked = [path.partition("?")[0] for _, path in server.asked if "devicetaintrules" in path]
@@ -76,7 +76,7 @@ def test_taint_rules_are_read_where_there_are_some(tmp_path: Path, monkeypatch: 
 
 
 def test_kinds_that_not_everybody_may_list_are_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with ListServer([], refusals={"instancetypes": 403}) as server:
+    with HttpFront([], refusals={"instancetypes": 403}) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("dump")
     assert ended.code == 0
@@ -88,7 +88,7 @@ def test_kinds_that_not_everybody_may_list_are_passed_over(tmp_path: Path, monke
 def test_everything_is_read_page_by_page_and_nothing_is_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with ListServer(objects("every-node-says-why-not")) as server:
+    with HttpFront(objects("every-node-says-why-not"), page=2) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         assert dra("dump").code == 0
     assert {method for method, _ in server.asked} == {"GET"}
@@ -99,14 +99,14 @@ def test_a_dump_holds_no_environment(tmp_path: Path, monkeypatch: pytest.MonkeyP
     container = {"name": "main", "image": "i", "env": [{"name": "PASSWORD", "value": "hunter2"}]}
     metadata = {"name": "p", "annotations": {LAST_APPLIED_ANNOTATION: json.dumps(container)}}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": [container]}}
-    with ListServer([pod]) as server:
+    with HttpFront([pod]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         dumped = dra("dump")
     assert "name: p" in dumped.out
     assert "hunter2" not in dumped.out
 
 
-def test_devices_are_listed_with_the_claims_that_have_them(server: ListServer) -> None:
+def test_devices_are_listed_with_the_claims_that_have_them(server: HttpFront) -> None:
     listed = json.loads(dra("devices").out)
     assert [(item["device"], item["claims"]) for item in listed if item["node"] == "n2"] == [
         ("gpu-0", ["default/held"])
@@ -116,7 +116,7 @@ def test_devices_are_listed_with_the_claims_that_have_them(server: ListServer) -
 
 def test_listing_devices_needs_no_right_to_other_kinds(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     others = {kind.plural: 403 for kind in REGISTRY if kind.plural not in {"resourceclaims", "resourceslices"}}
-    with ListServer(objects("pod-follows-its-allocated-claim"), others) as server:
+    with HttpFront(objects("pod-follows-its-allocated-claim"), others) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("devices")
 
@@ -124,7 +124,7 @@ def test_listing_devices_needs_no_right_to_other_kinds(tmp_path: Path, monkeypat
     assert any(one.startswith("passed over: nodes, ") and "holdsets" in one for one in ended.problems)
 
 
-def test_a_namespace_has_the_devices_of_its_claims(server: ListServer) -> None:
+def test_a_namespace_has_the_devices_of_its_claims(server: HttpFront) -> None:
     assert [item["claims"] for item in json.loads(dra("devices", "-n", "default").out)] == [["default/held"]]
     assert json.loads(dra("devices", "-n", "elsewhere").out) == []
 
@@ -137,8 +137,8 @@ def test_a_dump_holds_what_nodes_to_come_are_planned_from(tmp_path: Path, monkey
         "nodeclaims": {"c": {"types": ["gpu"], "pods": ["p"], "drivers": ["a"]}},
         "pods": {"p": {"wants": ["r"]}, "q": {"cpu": 7}},
     }
-    items = [*standard_classes(), *manifests(world)]
-    with ListServer(items) as server:
+    with HttpFront() as server:
+        items = [server.put(one) for one in (*standard_classes(), *manifests(world))]
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         dumped = dra("dump")
     whole = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
@@ -153,7 +153,7 @@ def test_node_claims_are_listed_and_pods_told_of_nodes_to_be(tmp_path: Path, mon
         "nodeclaims": {"c": {"types": ["gpu"], "pods": ["p"], "drivers": ["a"]}},
         "pods": {"p": {"wants": ["r"]}},
     }
-    with ListServer([*standard_classes(), *manifests(world)]) as server:
+    with HttpFront([*standard_classes(), *manifests(world)]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         (listed,) = json.loads(dra("nodeclaims").out)
         (fate,) = json.loads(dra("nodeclaims", "c").out)["fits"]
@@ -169,13 +169,13 @@ def test_a_pod_is_told_what_the_provider_says(tmp_path: Path, monkeypatch: pytes
     items = list(manifests({"pools": {"default": {}}, "types": {"plain": {}}, "nodeclaims": claims, "pods": {"p": {}}}))
     said = {"type": "Launched", "status": "Unknown", "reason": "Building", "message": "no image"}
     next(one for one in items if one["kind"] == "NodeClaim")["status"] = {"conditions": [said]}
-    with ListServer(items) as server:
+    with HttpFront(items) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         story = json.loads(dra("explain", "pod", "p").out)
     assert story["outcome"] == "waits for NodeClaim c, which is not launched yet: Building: no image"
 
 
-def test_claims_are_listed_with_what_they_have(server: ListServer) -> None:
+def test_claims_are_listed_with_what_they_have(server: HttpFront) -> None:
     held = {
         "claim": "default/held",
         "state": "allocated",
@@ -187,14 +187,14 @@ def test_claims_are_listed_with_what_they_have(server: ListServer) -> None:
     assert dra("claims", "-n", "elsewhere", "-o", "table").out == "none\n"
 
 
-def test_lists_are_tables_for_people(server: ListServer) -> None:
+def test_lists_are_tables_for_people(server: HttpFront) -> None:
     assert dra("claims", "-o", "table").out == (
         "CLAIM          STATE       DEVICES                    CONSUMERS\n"
         "default/held   allocated   gpu.example.com/n2/gpu-0\n"
     )
 
 
-def test_a_pod_of_the_cluster_is_explained(server: ListServer) -> None:
+def test_a_pod_of_the_cluster_is_explained(server: HttpFront) -> None:
     told = json.loads(dra("explain", "pod", "elsewhere").out)
     assert (told["outcome"], [node["fits"] for node in told["nodes"]]) == ("pending", [False, False])
     assert dra("explain", "pod", "default/second", "-o", "table").out.startswith("Pod default/second: pending")
@@ -208,14 +208,14 @@ def test_a_pod_of_the_cluster_is_explained(server: ListServer) -> None:
             ["claims", "--context", "absent"],
             "cluster: kubeconfig: -: expected access to a cluster: there is no entry 'absent'",
         ),
-        (["claims", "--context", "nowhere"], "cluster: no answer from http://127.0.0.1:1: Connection refused"),
+        (["claims", "--context", "nowhere"], "cluster: no answer from {nowhere}: Connection refused"),
     ],
 )
-def test_what_cannot_be_had_is_one_line_and_ends_with_2(server: ListServer, words: list[str], problem: str) -> None:
+def test_what_cannot_be_had_is_one_line_and_ends_with_2(server: HttpFront, words: list[str], problem: str) -> None:
     ended = dra(*words)
     assert (ended.code, ended.out) == (2, "")
     assert len(ended.problems) == 1
-    assert ended.problems[0].startswith(problem)
+    assert ended.problems[0].startswith(problem.format(nowhere=server.nowhere))
 
 
 def test_without_any_configuration_there_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -236,14 +236,14 @@ def test_a_file_that_is_no_kubeconfig_is_one_line(text: str, tmp_path: Path, mon
 
 
 def test_a_refusal_of_the_server_is_shown(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with ListServer([], {"resourceslices": 403}) as server:
+    with HttpFront([], {"resourceslices": 403}) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("devices")
     assert ended.problems == ["cluster: resourceslices: -: expected a list: resourceslices is forbidden"]
 
 
 def test_a_cluster_without_our_crd_can_be_looked_at(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    with ListServer([], {"bindrequests": 404}) as server:
+    with HttpFront([], {"bindrequests": 404}) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         assert dra("devices").code == 0
 
@@ -255,12 +255,12 @@ def test_an_object_that_cannot_be_read_is_passed_over(tmp_path: Path, monkeypatc
         "metadata": {"name": "odd"},
         "spec": {"devices": {"requests": 7}},
     }
-    with ListServer([odd]) as server:
+    with HttpFront([odd]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         ended = dra("claims")
     assert ended.code == 0
     assert ended.problems == [
-        "passed over: cluster: ResourceClaim odd: $.spec.devices.requests: expected a list, got a whole number"
+        "passed over: cluster: ResourceClaim default/odd: $.spec.devices.requests: expected a list, got a whole number"
     ]
 
 

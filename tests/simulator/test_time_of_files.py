@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from dra_apiserver.http_front import HttpFront
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.command import Ended, dra
-from dra_cases.server import ListServer
 
 RESTS_UNTIL = "2031-01-01T00:00:00Z"
 WORLD: Json = {
@@ -81,7 +81,7 @@ def test_node_claims_are_as_old_as_the_time_says() -> None:
 
 def test_a_dump_says_when_it_was_made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     before = datetime.now(UTC) - timedelta(seconds=1)
-    with ListServer([]) as server:
+    with HttpFront([]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         dumped = dra("dump", "-o", "json")
     written = json.loads(dumped.out)["metadata"]["annotations"]["dra-scheduler.dev/dumped-at"]

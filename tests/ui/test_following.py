@@ -3,8 +3,9 @@
 from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
+from dra_apiserver.http_front import HttpFront
 from dra_browser.served_view import ServedView
-from dra_cases.watched_server import WatchedServer, waiting_pod
+from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
 
 QUEUE = {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": "latecomer"}, "spec": {}}
@@ -21,7 +22,7 @@ def until(view: ServedView, path: str, *present: str, absent: str = "\0") -> str
 
 def test_it_outlasts_a_lost_server_and_an_expired_login_without_listing_again(tmp_path: Path) -> None:
     with (
-        WatchedServer([waiting_pod("job-one")]) as server,
+        HttpFront([waiting_pod("job-one")]) as server,
         ServedView("--kubeconfig", server.kubeconfig(tmp_path)) as view,
     ):
         until(view, "jobs", "job-one", absent='class="notice warning')
@@ -29,7 +30,7 @@ def test_it_outlasts_a_lost_server_and_an_expired_login_without_listing_again(tm
         server.is_down = True
         server.cut()
         until(view, "jobs", "job-one", "The connection to the cluster is lost")
-        server.put(waiting_pod("job-one"), "DELETED")
+        server.remove(waiting_pod("job-one"))
         server.put(waiting_pod("job-two"))
         server.is_down = False
         until(view, "jobs", "job-two", absent="job-one")
@@ -44,7 +45,7 @@ def test_it_outlasts_a_lost_server_and_an_expired_login_without_listing_again(tm
 
         server.put({**waiting_pod("job-three"), "spec": {"containers": 1}})
         until(view, "jobs", "Some objects are passed over", "team/job-three")
-        server.put(waiting_pod("job-three"), "DELETED")
+        server.remove(waiting_pod("job-three"))
         until(view, "jobs", absent="job-three")
 
         assert "hunter2" not in page
@@ -55,24 +56,24 @@ def test_it_outlasts_a_lost_server_and_an_expired_login_without_listing_again(tm
 
 
 def test_it_waits_for_the_login_the_first_list_and_the_crds(tmp_path: Path) -> None:
-    with WatchedServer([QUEUE]) as server:
+    with HttpFront([QUEUE]) as server:
         kubeconfig = server.kubeconfig(tmp_path)
-        server.token, server.absent = "second", {"queues", "compositepodgroups"}
+        server.token, server.refusals = "second", {"queues": 404}
         with ServedView("--kubeconfig", kubeconfig) as view:
             until(view, "", "Your login has expired", "Waiting for the cluster")
             server.kubeconfig(tmp_path)
             until(view, "queues", "CRDs are missing", "does not define queues,", absent="latecomer")
 
-            server.absent = set()
+            server.refusals = {}
             until(view, "queues", "latecomer", absent="CRDs are missing")
 
-            server.absent = {"queues"}
+            server.refusals = {"queues": 404}
             server.cut()
             until(view, "queues", "CRDs are missing", absent="latecomer")
 
 
 def test_a_user_of_one_namespace_sees_it_and_what_is_hidden(tmp_path: Path) -> None:
-    with WatchedServer([waiting_pod("job-own"), waiting_pod("job-foreign", "other")]) as server:
+    with HttpFront([waiting_pod("job-own"), waiting_pod("job-foreign", "other")]) as server:
         server.only = "team"
         server.listing.clear()
         with ServedView("--kubeconfig", server.kubeconfig(tmp_path, namespace="team")) as view:

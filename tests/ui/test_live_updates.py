@@ -6,16 +6,17 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import expect
 
+from dra_apiserver.http_front import HttpFront
 from dra_browser.served_view import ServedView
-from dra_cases.watched_server import WatchedServer, waiting_pod
+from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import PATIENCE, wait_until
 
 expect.set_options(timeout=PATIENCE * 1000)
 
 
 @pytest.fixture(scope="module")
-def server() -> Iterator[WatchedServer]:
-    with WatchedServer([{**waiting_pod("unreadable", "broken"), "spec": {"containers": 1}}]) as running:
+def server() -> Iterator[HttpFront]:
+    with HttpFront([{**waiting_pod("unreadable", "broken"), "spec": {"containers": 1}}]) as running:
         yield running
 
 
@@ -63,11 +64,11 @@ def test_the_row_under_the_pointer_stays_until_the_pointer_leaves(server, view, 
     row(page, "job-03").hover()
     top = row(page, "job-03").bounding_box()["y"]
 
-    server.put(waiting_pod("job-01", "pointing"), "DELETED")
-    server.put(waiting_pod("job-02", "pointing"), "DELETED")
+    server.remove(waiting_pod("job-01", "pointing"))
+    server.remove(waiting_pod("job-02", "pointing"))
     server.put(waiting_pod("earlier", "pointing", 0))
     # One notice less moves all that is below it.
-    server.put(waiting_pod("unreadable", "broken"), "DELETED")
+    server.remove(waiting_pod("unreadable", "broken"))
     expect(page.locator("#notice-unreadable")).to_have_count(0)
     expect(row(page, "earlier")).to_be_visible()
 
@@ -85,7 +86,7 @@ def test_several_tabs_follow_also_an_object_that_goes(server, view, open_tab) ->
     for page in tabs:
         page.goto(f"{view.url}pods/tabs/job-00")
 
-    server.put(waiting_pod("job-00", "tabs"), "DELETED")
+    server.remove(waiting_pod("job-00", "tabs"))
     for page in tabs:
         expect(page.locator("main .empty h1")).to_be_visible()
     server.put(waiting_pod("job-00", "tabs"))
@@ -93,7 +94,7 @@ def test_several_tabs_follow_also_an_object_that_goes(server, view, open_tab) ->
 
 
 def test_a_lost_connection_is_shown_without_an_error_in_the_console(open_tab, tmp_path) -> None:
-    with WatchedServer() as own, ServedView("--kubeconfig", own.kubeconfig(tmp_path)) as view:
+    with HttpFront() as own, ServedView("--kubeconfig", own.kubeconfig(tmp_path)) as view:
         page = jobs_of("ending", 1, own, view, open_tab)
         own.is_down = True
         own.cut()

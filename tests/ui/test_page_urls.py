@@ -4,7 +4,7 @@ import pytest
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from dra_cases.watched_server import waiting_pod
+from dra_cases.waiting_pods import waiting_pod
 from dra_cases.web_sites import site_of_objects
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.wire import read

@@ -12,10 +12,11 @@ import pytest
 from playwright.sync_api import expect
 
 import dra_simulator.ui
+from dra_apiserver.http_front import READ_KINDS, HttpFront
 from dra_browser.chromium import NARROW
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
-from dra_cases.watched_server import PLURALS, WatchedServer, waiting_pod
+from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
 from dra_simulator.ui.page_urls import request_for
 from dra_simulator.ui.routes import ROUTES
@@ -69,10 +70,10 @@ def marked(value, field=""):
 
 
 @pytest.fixture(scope="module")
-def cluster() -> Iterator[WatchedServer]:
+def cluster() -> Iterator[HttpFront]:
     """Unlike files and the real server, it lets any name pass."""
     items = json.loads(gzip.decompress(EXAMPLE.read_bytes()))["items"]
-    with WatchedServer(marked(one) for one in items if (one["apiVersion"], one["kind"]) in PLURALS) as server:
+    with HttpFront(marked(one) for one in items if (one["apiVersion"], one["kind"]) in READ_KINDS) as server:
         yield server
 
 
@@ -157,7 +158,7 @@ def test_markup_stays_text_in_a_live_update(cluster, view, open_tab) -> None:
 
     expect(tab.page.locator("main")).to_contain_text(pod["metadata"]["name"])
     assert tab.page.locator(NEW_ELEMENTS).count() == 0
-    cluster.put(pod, "DELETED")
+    cluster.remove(pod)
 
 
 def test_markup_in_a_pasted_manifest_stays_text(view, open_tab) -> None:

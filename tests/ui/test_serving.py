@@ -12,7 +12,7 @@ import pytest
 
 from dra_browser.served_view import ServedView
 from dra_cases.command import dra
-from dra_cases.watched_server import waiting_pod
+from dra_cases.waiting_pods import waiting_pod
 from dra_controlplane.waiting import wait_until
 from dra_simulator.ui.request_guard import RequestGuard
 

@@ -151,7 +151,7 @@ class MemoryApi:
         for one in resources:
             known = KIND_OF[one.kind]
             kind = custom_kind(one.api_version, known.name, one.plural)
-            self.server.serve(replace(kind, group=one.group, version=one.version, is_namespaced=known.is_namespaced))
+            self.server.serve(replace(kind, is_namespaced=known.is_namespaced))
 
     def names(self, collection: str) -> list[str]:
         """Return the names of the objects of a collection."""

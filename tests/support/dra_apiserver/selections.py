@@ -12,7 +12,7 @@ Test = Callable[[Json], bool]
 _FIELDS = {
     "pods": {"spec.nodeName", "spec.schedulerName", "spec.restartPolicy", "status.phase", "status.nominatedNodeName"},
     "resourceslices": {"spec.nodeName", "spec.driver", "spec.pool.name"},
-    "events": {"reason", "type", "involvedObject.kind", "involvedObject.name", "involvedObject.uid"},
+    "events": {"reason", "type", "source", "involvedObject.kind", "involvedObject.name", "involvedObject.uid"},
     "namespaces": {"status.phase"},
 }
 _COMMAS = re.compile(r",(?![^(]*\))")
@@ -44,7 +44,8 @@ def _field_test(kind: ServedKind, term: str) -> Test:
     found = _FIELD.fullmatch(term)
     if not found or found[1] not in {"metadata.name", "metadata.namespace", *_FIELDS.get(kind.name, ())}:
         raise bad_request(f"field label not supported: {term}")
-    steps, is_equal, wanted = found[1].split("."), found[2] != "!=", found[3]
+    steps = ["source", "component"] if found[1] == "source" else found[1].split(".")
+    is_equal, wanted = found[2] != "!=", found[3]
 
     def test(value: Any) -> bool:
         for step in steps:

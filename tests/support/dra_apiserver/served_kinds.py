@@ -68,7 +68,7 @@ def defined_by(crd: Mapping[str, Json]) -> ServedKind:
 
 def custom_kind(api_version: str, kind: str, plural: str = "", *, has_status: bool = False) -> ServedKind:
     """Return a namespaced custom resource that keeps all its fields."""
-    group, _, version = api_version.partition("/")
+    group, _, version = api_version.rpartition("/")
     return ServedKind(
         group=group,
         version=version,

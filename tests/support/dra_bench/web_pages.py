@@ -15,13 +15,13 @@ from typing import NamedTuple
 import msgspec
 import yaml
 
+from dra_apiserver.http_front import HttpFront
 from dra_bench import busy_cluster as busy
 from dra_bench.processes import cost
 from dra_bench.report import Say, Table
 from dra_browser.chromium_program import MISSING, find_chromium
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
-from dra_cases.watched_server import WatchedServer
 from dra_controlplane.waiting import wait_until
 
 NODES = 5_000
@@ -69,7 +69,7 @@ class _Try(NamedTuple):
 class _Visitor:
     """Asks the view for pages, and changes its cluster."""
 
-    def __init__(self, view: ServedView, server: WatchedServer) -> None:
+    def __init__(self, view: ServedView, server: HttpFront) -> None:
         self.view = view
         self.server = server
         self._numbers = count()
@@ -94,7 +94,7 @@ class _Visitor:
         number = next(self._numbers)
         name = f"change-{number:05d}"
         for gone in self._last:
-            self.server.put(gone, "DELETED")
+            self.server.remove(gone)
         self._last = [
             *busy.with_claim(busy.pod(f"next-{number:05d}", 0, "gpus-8"), ()),
             *busy.with_claim(busy.pod(name, 0, "gpus-1", busy.node_name(9)), [5]),
@@ -117,7 +117,7 @@ def measure(say: Say, size: int = NODES) -> list[PageCost]:
         raise RuntimeError(MISSING)
     nodes = max(size, 10)
     say(f"making {nodes:,} nodes and {nodes * busy.PODS_PER_NODE:,} pods")
-    with tempfile.TemporaryDirectory() as folder, WatchedServer(busy.busy_cluster(nodes)) as server:
+    with tempfile.TemporaryDirectory() as folder, HttpFront(busy.busy_cluster(nodes)) as server:
         began = time.perf_counter()
         with ServedView("--kubeconfig", server.kubeconfig(Path(folder)), seconds=WITHIN_SECONDS) as view:
             visitor = _Visitor(view, server)
