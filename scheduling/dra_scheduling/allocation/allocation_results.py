@@ -27,20 +27,25 @@ def allocation(
 ) -> AllocationResult:
     """Return the claim's allocation: `picks` holds the devices of each request, in the order of the requests."""
     results: list[DeviceRequestAllocationResult] = []
-    taken = 0
+    taken = pinned = 0
     for alternative, mask in zip(chosen, picks, strict=True):
         taken |= mask
         for pool, part in board.parts(mask):
+            pinned |= part & pool.pinned
             results += [_result(alternative, pool, number) for number in members(part)]
     return AllocationResult(
         devices=DeviceAllocationResult(results=tuple(results), config=claim.config_of(chosen)),
-        node_selector=_node_selector(taken, board, node),
+        # A device of one node, or one that binds to the node it is used on, pins the allocation (as in kube-scheduler).
+        node_selector=one_node(node) if pinned else _node_selector(taken, board),
     )
 
 
 def with_share_ids(value: AllocationResult, claim_uid: str) -> AllocationResult:
     """Return the allocation with the ids of its shares, which follow from the claim, the request and the device."""
-    if all(result.share_id is None for result in value.devices.results):
+    for result in value.devices.results:
+        if result.share_id is not None:
+            break
+    else:
         return value
     results = tuple(
         result if result.share_id is None else replace(result, share_id=share_id(claim_uid, result))
@@ -82,16 +87,11 @@ def _consumed(alternative: Alternative, pool: PoolOnNode, number: int) -> Iterat
         yield name, Quantity(amounts[full_name(name, pool.key.driver)], capacity.value.family)
 
 
-def _node_selector(taken: int, board: SearchSpace, node: str) -> NodeSelector | None:
-    """Return where the allocation can be used: one node, the nodes of all terms at once, or (None) every node.
-
-    A device of one node, or one that binds to the node it is used on, pins the allocation (as kube-scheduler does).
-    """
+def _node_selector(taken: int, board: SearchSpace) -> NodeSelector | None:
+    """Return where devices of many nodes can be used: on the nodes of all terms at once, or (None) on every node."""
     expressions: dict[NodeSelectorRequirement, None] = {}
     fields: dict[NodeSelectorRequirement, None] = {}
     for pool, part in board.parts(taken):
-        if part & pool.pinned:
-            return one_node(node)
         for number in members(part):
             term = pool.placement(number).term
             if term is not None:

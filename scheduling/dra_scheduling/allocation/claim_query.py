@@ -94,8 +94,11 @@ class ClaimQuery:
 
     def learn(self, pools: Iterable[PoolOnNode], is_late: IsLate) -> bool:
         """Put all selectors to the devices of the pools; return whether there was time for it."""
+        new = [pool for pool in pools if not all(map(pool.knows, self.wishes))]
+        if not new:
+            return True
         pace = EvaluationBudget(is_late)
-        return all(learn(pool, self.wishes, pace) for pool in pools)
+        return all(learn(pool, self.wishes, pace) for pool in new)
 
     def cached_node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
         """Return what one search for this sees of a node, None where that takes an evaluation to know."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
+from operator import attrgetter
 
 import msgspec
 
@@ -93,6 +94,9 @@ class ConstraintRule(msgspec.Struct, frozen=True, kw_only=True):
     scope: frozenset[tuple[int, int]]
 
 
+_class_config_of = attrgetter("class_config")
+
+
 class ParsedClaim(msgspec.Struct, frozen=True, kw_only=True):
     """A claim that can be searched for; `config` is its own, without that of classes.
 
@@ -128,6 +132,8 @@ class ParsedClaim(msgspec.Struct, frozen=True, kw_only=True):
 
         An entry for alternatives that were not chosen is left out; one that covers every request names none.
         """
+        if not self.config and not any(map(_class_config_of, chosen)):
+            return ()
         return (*self._class_config(chosen), *self._claim_config(chosen))
 
     def count_config(self, chosen: Mapping[int, Alternative]) -> int:

@@ -13,7 +13,6 @@ from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.ledger import Cooldown
-from dra_scheduling.model.ids import DeviceID
 
 
 def avoid_cooldown(
@@ -56,8 +55,9 @@ def _can_replace(pool: PoolOnNode, other: int, picked: int, cooldown: Cooldown) 
     return _id(pool, other) not in cooldown and _beside(pool, other) == _beside(pool, picked)
 
 
-def _id(pool: PoolOnNode, number: int) -> DeviceID:
-    return DeviceID(*pool.key, pool.device(number).name)
+def _id(pool: PoolOnNode, number: int) -> tuple[str, ...]:
+    # A plain tuple equals the id, and is made in a fifth of the time.
+    return (*pool.key, pool.device(number).name)
 
 
 def _beside(pool: PoolOnNode, number: int) -> tuple[object, ...]:

@@ -34,6 +34,8 @@ class ResolvedClaims(msgspec.Struct, frozen=True):
     @property
     def unallocated(self) -> tuple[PodClaim, ...]:
         """The claims to allocate; one that the pod names twice is there once."""
+        if len(self.claims) == 1:
+            return self.claims if self.claims[0].allocation is None else ()
         once: dict[ObjectKey, PodClaim] = {}
         for item in self.claims:
             if item.allocation is None:
@@ -65,10 +67,11 @@ def resolve(
             continue
         if isinstance(claim, Refusal):
             return claim
-        refusal = _unusable(user, claim, consumers_of(claim.key) if user == pod.metadata.uid else ())
+        key = claim.key
+        refusal = _unusable(user, claim, consumers_of(key) if user == pod.metadata.uid else ())
         if refusal is not None:
             return refusal
-        allocation = claim.status.allocation or allocation_of(claim.key)
+        allocation = claim.status.allocation or allocation_of(key)
         resolved.append(PodClaim(name=entry.name, claim=claim, allocation=allocation))
     return ResolvedClaims(tuple(resolved))
 
@@ -92,8 +95,8 @@ def admin_refusal(claims: ResolvedClaims, namespace: Namespace | None) -> Refusa
     """
     if namespace is not None and namespace.allows_admin_access:
         return None
-    for item in claims.unallocated:
-        for request in item.claim.spec.devices.requests:
+    for item in claims.claims:
+        for request in item.claim.spec.devices.requests if item.allocation is None else ():
             if request.exactly is not None and request.exactly.admin_access:
                 label = f"{ADMIN_ACCESS_LABEL}: true"
                 message = (
@@ -133,12 +136,13 @@ def _claim_behind(
         claim = claim_of(key)
         if claim is None:
             return _waiting("ClaimMissing", f"ResourceClaim {key} does not exist")
-        is_foreign = not entry.resource_claim_name and not _is_controlled_by(claim, user)
+        if entry.resource_claim_name or _is_controlled_by(claim, user):
+            return claim
         message = f"ResourceClaim {key} was not made for this pod, though its status names it for {entry.name}"
         owner = claim.metadata.controller
         if owner is not None and owner.kind == "PodGroup":
             message = f"{message}: it belongs to PodGroup {owner.name}, which does not share it with this pod"
-        return _waiting("ClaimOfAnotherPod", message) if is_foreign else claim
+        return _waiting("ClaimOfAnotherPod", message)
     if not entry.resource_claim_template_name:
         return _waiting("ClaimUnnamed", f"spec.resourceClaims, {entry.name}: expected a claim or a template")
     if entry.name not in claim_names(pod):
@@ -151,6 +155,8 @@ def _claim_behind(
 def _unusable(user: str, claim: ResourceClaim, coming: Collection[str]) -> Refusal | None:
     if claim.metadata.is_deleting:
         return _waiting("ClaimBeingDeleted", f"ResourceClaim {claim.key} is being deleted")
+    if len(claim.status.reserved_for) + len(coming) < MAX_CONSUMERS_PER_CLAIM:
+        return None
     consumers = {consumer.uid for consumer in claim.status.reserved_for}
     consumers.update(coming)
     if user not in consumers and len(consumers) >= MAX_CONSUMERS_PER_CLAIM:

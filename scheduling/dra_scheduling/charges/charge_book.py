@@ -17,6 +17,8 @@ from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.queues.device_time import Account
 
+_STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING)
+
 
 class ChargeBook:
     """The entries under one definition of the device resources."""
@@ -63,6 +65,10 @@ class ChargeBook:
                 self.touched_pods.add(key)
                 self.touched_claims.update(pod.claims)
 
+    def staying_users(self, claim: ObjectKey) -> int:
+        """Return how many placed or promised pods use the claim."""
+        return sum([count for user, count in self.users[claim].items() if user.payer.stage in _STAYING])
+
     def refresh(self) -> None:
         """Derive the touched entries again."""
         if self.touched_pods:
@@ -79,8 +85,8 @@ class ChargeBook:
         before = exchange(self.pods, key, now)
         for entry, step in ((now, 1), (before, -1)):
             for claim, user in entry.claims.items() if entry else ():
-                add_count(self.users.setdefault(claim, {}), user, step)
-                if not self.users[claim]:
+                users = self.users.setdefault(claim, {})
+                if not add_count(users, user, step) and not users:
                     del self.users[claim]
                 self.touched_claims.add(claim)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_pods)
@@ -96,24 +102,22 @@ class ChargeBook:
             move_member(self._by_input, key, None, one)
         self._replace(key, before.own if before else None, now.own if now else None, self._estimated_claims)
 
-    def _count_by_barrier(self, entry: ChargeEntry, sign: int) -> None:
-        payer, amounts = entry.payer, entry.demand.expected
-        is_foreign = payer.queue == OTHER_SCHEDULERS
-        if payer.tolerations:
-            add_under(self.barriers.asked, payer.tolerations, amounts, sign)
-        elif payer.stage <= Stage.PROMISED or is_foreign:
-            self.barriers.hold(payer.barrier, amounts, sign, is_foreign=is_foreign)
-
-    def _count_in_use(self, namespace: str, entry: ChargeEntry, sign: int) -> None:
-        queue, stage = entry.payer.queue, entry.payer.stage
-        if (stage is Stage.PLACED or stage is Stage.LEAVING) and queue != OTHER_SCHEDULERS:
-            for resource, amount in entry.demand.expected.items():
-                if resource not in NODE_RESOURCES:
-                    add_count(self.in_use, (queue, namespace, resource), sign * amount)
-
-    def _count_parts(self, entry: ChargeEntry, sign: int) -> None:
-        for name, amount in entry.demand.expected.items():
-            if name not in NODE_RESOURCES and (part := amount % ONE_DEVICE):
+    def _count(self, namespace: str, entry: ChargeEntry, sign: int) -> None:
+        """Count an entry behind its barrier, among the devices in use, and among the parts of devices."""
+        (queue, stage, _, barrier, tolerations), amounts = entry.payer, entry.demand.expected
+        if not amounts:
+            return
+        is_foreign = queue == OTHER_SCHEDULERS
+        if tolerations:
+            add_under(self.barriers.asked, tolerations, amounts, sign)
+        elif stage in _STAYING or is_foreign:
+            self.barriers.hold(barrier, amounts, sign, is_foreign=is_foreign)
+        for name, amount in amounts.items():
+            if name in NODE_RESOURCES:
+                continue
+            if stage in _USING and not is_foreign:
+                add_count(self.in_use, (queue, namespace, name), sign * amount)
+            if part := amount % ONE_DEVICE:
                 add_count(self.parts, (name, part), sign)
 
     def _is_unused(self, queue: str) -> bool:
@@ -123,22 +127,22 @@ class ChargeBook:
     def _replace(
         self, key: ObjectKey, before: ChargeEntry | None, now: ChargeEntry | None, estimated: set[ObjectKey]
     ) -> None:
-        for queue in {entry.payer.queue for entry in (before, now) if entry}:
-            self.touched_queues.add(queue)
+        if before is not None:
+            self.touched_queues.add(before.payer.queue)
+        if now is not None and (before is None or before.payer.queue != now.payer.queue):
+            self.touched_queues.add(now.payer.queue)
         if before == now:
             return
         self.changes += 1
         estimated.discard(key)
         self.sums.replace(before, now)
-        for entry, sign in ((before, -1), (now, 1)):
-            if entry is not None:
-                self._count_by_barrier(entry, sign)
-                self._count_in_use(key.namespace, entry, sign)
-                self._count_parts(entry, sign)
-        if before is not None and self._is_unused(before.payer.queue):
-            self.touched_queues.discard(before.payer.queue)
         if before is not None:
+            self._count(key.namespace, before, -1)
             self.releases += _is_release(before, now)
+            if self._is_unused(before.payer.queue):
+                self.touched_queues.discard(before.payer.queue)
+        if now is not None:
+            self._count(key.namespace, now, 1)
         if now is not None and now.demand.least != now.demand.most:
             estimated.add(key)
 

@@ -1,8 +1,9 @@
 """The charges of a cluster's queues, as others read them. Without Queues all figures but `in_use` are empty."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.barriers import barrier_of
@@ -110,28 +111,27 @@ class ClusterCharges:
 
     def demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods is expected to add; a claim that they share counts once."""
-        return sum_of(one.demand.expected for one, _ in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
+        return sum_of([one.demand.expected for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING])
 
     def least_demand(self, pods: Iterable[Pod]) -> Amounts:
         """Return what placing these pending pods adds on any host."""
-        return sum_of(one.demand.least for one, _ in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
+        return sum_of(one.demand.least for one in self._entries_of(pods) if one.payer.stage is Stage.PENDING)
 
     def is_exact(self, pod: Pod) -> bool:
         """Whether the pod's charge is the same on every host."""
-        return all(entry.demand.least == entry.demand.most for entry, _ in self._entries_of((pod,)))
+        return all(entry.demand.least == entry.demand.most for entry in self._entries_of((pod,)))
 
     def held_by(self, pods: Iterable[Pod]) -> Amounts:
         """Return what these placed pods and all their claims are charged."""
-        entries = (entry for entry, _ in self._entries_of(pods))
-        return sum_of(one.demand.expected for one in entries if one.payer.stage is not Stage.PENDING)
+        return sum_of(one.demand.expected for one in self._entries_of(pods) if one.payer.stage is not Stage.PENDING)
 
     def freed_by(self, pods: Iterable[Pod]) -> dict[str, Amounts]:
         """Return, by queue, what evicting these pods takes off `staying`: a claim only with its last staying user."""
-        freed: dict[str, list[Amounts]] = {}
-        for entry, is_kept in self._entries_of(pods):
-            if not is_kept and entry.payer.stage <= Stage.PROMISED:
-                freed.setdefault(entry.payer.queue, []).append(entry.demand.expected)
-        return {queue: sum_of(parts) for queue, parts in freed.items()}
+        freed: dict[str, Amounts] = {}
+        for payer, demand in self._entries_of(pods, are_last_users=True):
+            if payer.stage <= Stage.PROMISED:
+                freed[payer.queue] = plus(freed.get(payer.queue, {}), demand.expected)
+        return freed
 
     @property
     def state(self) -> tuple[LastCharge, ...]:
@@ -199,20 +199,22 @@ class ClusterCharges:
         book = self.book()
         return NO_AMOUNTS if book is None else book.sums.get(queue, figure)
 
-    def _entries_of(self, pods: Iterable[Pod]) -> Iterator[tuple[ChargeEntry, bool]]:
-        """Yield the entries of the pods and their claims, each with whether another staying pod uses it."""
+    def _entries_of(self, pods: Iterable[Pod], *, are_last_users: bool = False) -> list[ChargeEntry]:
+        """Return the entries of the pods and their claims, or only of the claims that no other staying pod uses."""
         book = self.book()
+        found: list[ChargeEntry] = []
         if book is None:
-            return
+            return found
         staying: dict[ObjectKey, int] = {}
-        for pod in filter(None, (book.pods.get(one.key) for one in pods)):
-            yield pod.own, False
-            for key in pod.claims:
-                staying[key] = staying.get(key, 0) + (pod.own.payer.stage <= Stage.PROMISED)
+        for pod in pods:
+            if (entry := book.pods.get(pod.key)) is not None:
+                found.append(entry.own)
+                for key in entry.claims:
+                    staying[key] = staying.get(key, 0) + (entry.own.payer.stage <= Stage.PROMISED)
         for key, own in staying.items():
-            if claim := book.claims.get(key):
-                users = book.users[key].items()
-                yield claim.own, own < sum(count for user, count in users if user.payer.stage <= Stage.PROMISED)
+            if (claim := book.claims.get(key)) and not (are_last_users and own < book.staying_users(key)):
+                found.append(claim.own)
+        return found
 
     def _touch_pods(self, pods: Iterable[Pod]) -> None:
         for pod in pods:

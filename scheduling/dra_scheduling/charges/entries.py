@@ -113,7 +113,8 @@ class EntryReader(NamedTuple):
         )
         if from_dra:
             claims[_special_key(pod)] = ClaimUser(payer, pod=key)
-        own = self.measure.of_requests(one for one in commitment.charge.amounts.items() if one[0] not in from_dra)
+        requests = commitment.charge.amounts.items()
+        own = self.measure.of_requests([one for one in requests if one[0] not in from_dra] if from_dra else requests)
         return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), claims)
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
@@ -124,7 +125,8 @@ class EntryReader(NamedTuple):
         held = self._results(key, claim, users)
         payer = None if held is None else self._holder(claim, users, last)
         inputs: set[PoolKey | JobKey] = set()
-        inputs.update(*map(self.sources.jobs.kubernetes.path, _groups_of(claim)))
+        if claim is not None and claim.status.reserved_for:
+            inputs.update(*map(self.sources.jobs.kubernetes.path, _groups_of(claim)))
         if held is None or payer is None:
             inputs.update(one.device_id.pool_key for one in (held.results if held and users else ()))
             own = self._pending(key, claim, users, held)
@@ -133,9 +135,10 @@ class EntryReader(NamedTuple):
         # Only its pod says which extended resources a special claim stands for.
         is_known = (users or not (claim and special_owner(claim))) and all(map(self._is_published, devices))
         amounts = self._amounts(held) if is_known or last is None else last.amounts
+        inputs.update([one.pool_key for one in devices])
         return ClaimEntry(
             ChargeEntry(payer, ChargeRange.exactly(amounts)),
-            frozenset(inputs.union(one.pool_key for one in devices)),
+            frozenset(inputs),
             None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
         )
 
@@ -179,7 +182,7 @@ class EntryReader(NamedTuple):
         """Return the devices that the ledger has for the claim, whichever source names them."""
         placements = self.sources.placements
         mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
-        for owner in filter(None, (user.pod for user in users)):
+        for owner in [user.pod for user in users if user.pod]:
             if special := _special_of(placements.commitment_of(owner)):
                 return ClaimResults(
                     special.device_requests, special.allocation.devices.results, special.container_mappings
@@ -259,8 +262,8 @@ def labelled_queue(claim: ResourceClaim | None) -> str:
 def _groups_of(claim: ResourceClaim | None) -> list[JobKey]:
     if claim is None:
         return []
-    names = (one.name for one in claim.status.reserved_for if one.resource != "pods")
-    return [JobKey(claim.metadata.namespace, name, KUBERNETES_GROUP) for name in names]
+    namespace, users = claim.metadata.namespace, claim.status.reserved_for
+    return [JobKey(namespace, one.name, KUBERNETES_GROUP) for one in users if one.resource != "pods"]
 
 
 def _special_key(pod: Pod) -> ObjectKey:

@@ -58,6 +58,7 @@ FIGURES = {
     Stage.LEAVING: (Figure.CHARGED, Figure.LEAVING),
     Stage.PENDING: (Figure.REQUESTED,),
 }
+_OVERLAPPING = (Stage.PROMISED, Stage.LEAVING)
 _Sums = dict[tuple[str, Figure], Amounts]
 
 
@@ -103,6 +104,8 @@ class QueueSums:
 
     def replace(self, before: ChargeEntry | None, now: ChargeEntry | None) -> None:
         """Count an entry instead of another one. Placing a pod seldom changes what its queue requests."""
+        before = before if before and before.demand.expected else None
+        now = now if now and now.demand.expected else None
         unchanged = Figure.REQUESTED if before and now and _request_of(before) == _request_of(now) else None
         if before is not None:
             self._count(before, -1, unchanged)
@@ -111,7 +114,7 @@ class QueueSums:
 
     def _count(self, entry: ChargeEntry, sign: int, unchanged: Figure | None) -> None:
         (queue, stage, is_preemptible), amounts = entry.payer[:3], entry.demand.expected
-        overlaps = stage in {Stage.PROMISED, Stage.LEAVING}
+        overlaps = stage in _OVERLAPPING
         if overlaps:
             self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)
         for figure in FIGURES[stage]:

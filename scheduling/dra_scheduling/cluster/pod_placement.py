@@ -62,7 +62,7 @@ def no_hints(_: Pod) -> NodeHints:
 
 def nodes_meant_for(cluster: Cluster, pod: Pod) -> list[str]:
     """Return the nodes that were made for the pod, and the one that its status nominates, whoever wrote that."""
-    made = [state.node.name for _, state in cluster.nodes_made_for(pod)]
+    made = [state.node.name for _, state in cluster.nodes_made_for(pod)] if cluster.inventory.claims else []
     nominated = pod.status.nominated_node_name
     return [*made, nominated] if nominated in cluster.nodes else made
 

@@ -143,6 +143,6 @@ class JobPositions:
 
 
 def _place(cluster: Cluster, pod: Pod) -> int | None:
-    for claim, _ in cluster.nodes_made_for(pod):
+    for claim, _ in cluster.nodes_made_for(pod) if cluster.inventory.claims else ():
         return place_in(claim, pod)
     return None

@@ -19,7 +19,7 @@ from dra_scheduling.devices.indexed_slice import (
     SliceOnNode,
     reached_from,
 )
-from dra_scheduling.devices.ledger import CounterKey, TakenDevices
+from dra_scheduling.devices.ledger import Charge, CounterKey, TakenDevices
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem
 from dra_scheduling.devices.partitionable_devices import CounterBook, CounterState
 from dra_scheduling.model.ids import PoolKey
@@ -143,6 +143,13 @@ class Generation:
         """Return the device of that name."""
         homes = self.homes.get(name)
         return None if not homes else homes[0].devices[number_of(homes[0], name)]
+
+    def charge(self, name: str) -> Charge | None:
+        """Return what the device of that name draws from counters, None if there is no such device."""
+        homes = self.homes.get(name)
+        if not homes:
+            return None
+        return homes[0].charges and homes[0].charges[number_of(homes[0], name)]
 
     def drawing_from(self, counter_set: str) -> Sequence[str]:
         """Return the names of the devices that draw from the counter set."""

@@ -155,6 +155,10 @@ class Ledger(OldLedger):
             if self.is_taken(device):
                 _charge(self._pools[device.pool_key], device.device, charge)
 
+    def said_by(self, source: Source) -> Held | None:
+        """Return what one source says."""
+        return self._held.get(source)
+
     def hold(self, source: Source, holder: Holder, devices: Iterable[DeviceID], shares: Iterable[Share] = ()) -> None:
         """Let `source` say that `holder` has these devices and shares and nothing else; it replaces what it said."""
         self._replace(source, Held(holder, tuple(devices), tuple(shares)))
@@ -231,9 +235,10 @@ class Ledger(OldLedger):
         return put_back
 
     def _charges_of(self, held: Held | None) -> tuple[tuple[DeviceID, Charge], ...]:
-        devices = held.everything if held is not None else ()
-        known = ((device, self._pools[device.pool_key].charges.get(device.device)) for device in devices)
-        return tuple((device, charge) for device, charge in known if charge is not None)
+        if held is None:
+            return ()
+        known = [(device, self._pools[device.pool_key].charges.get(device.device)) for device in held.everything]
+        return tuple([(device, charge) for device, charge in known if charge is not None])
 
     def _set(self, source: Source, said: Held | None) -> None:
         before = self._held.pop(source, None)
@@ -247,6 +252,8 @@ class Ledger(OldLedger):
     def _take(self, source: Source, said: Held) -> None:
         for device in said.devices:
             self._touch(device).dedicated.setdefault(device.device, {})[source] = said.holder
+        if not said.shares:
+            return
         shares: dict[DeviceID, list[Share]] = {}
         for share in said.shares:
             shares.setdefault(share.device, []).append(share)
@@ -265,8 +272,10 @@ class Ledger(OldLedger):
         return taken
 
     def _free(self, source: Source, before: Held, said: Held | None) -> None:
-        devices = set(before.devices) - set(said.devices if said is not None else ())
-        shared = {share.device for share in before.shares} - {share.device for share in (said.shares if said else ())}
+        devices = set(before.devices).difference(said.devices if said is not None else ())
+        shared: set[DeviceID] = set()
+        if before.shares:
+            shared = {one.device for one in before.shares} - {one.device for one in (said.shares if said else ())}
         for device in devices:
             _let_go(self._pools[device.pool_key].dedicated, device.device, source)
         for device in shared:

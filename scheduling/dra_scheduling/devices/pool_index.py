@@ -21,9 +21,8 @@ from dra_scheduling.devices.indexed_slice import (
     Reach,
     ignored_selectors,
 )
-from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger
+from dra_scheduling.devices.ledger import CounterKey, Ledger
 from dra_scheduling.devices.node_view import PoolOnNode, PoolProblem, in_search_order
-from dra_scheduling.devices.partitionable_devices import charge_of
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import DeviceID, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector, Taint
@@ -196,19 +195,15 @@ class PoolIndex:
         homes = pool.current.homes.get(device.device)
         if not homes or pool.totals:
             return pool.reach
-        return homes[0].placement(number_of(homes[0], device.device)).reach
+        home = homes[0]
+        is_uniform = type(home.placements) is DevicePlacement
+        return home.reach if is_uniform else home.placement(number_of(home, device.device)).reach
 
     def teach(self, key: PoolKey, ledger: Ledger) -> None:
         """Let the ledger remember what taken devices of the pool draw from its counters, as far as it is published."""
         pool = self._pools.get(key)
-        if pool is None:
-            return
-
-        def charge(name: str) -> Charge | None:
-            device = pool.current.device(name)
-            return None if device is None else charge_of(device)
-
-        ledger.learn(key, charge)
+        if pool is not None:
+            ledger.learn(key, pool.current.charge)
 
     def problems(self) -> tuple[tuple[PoolKey, PoolProblem], ...]:
         """Return the pools whose devices must not be handed out, in order, with the reasons."""

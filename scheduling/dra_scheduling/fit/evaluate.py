@@ -40,8 +40,8 @@ class NodePlacement(msgspec.Struct, frozen=True):
 class Evaluator:
     """Evaluates nodes for one pod, within the pod's search budget, without changing the cluster.
 
-    Equivalent nodes share the results of the rules that read only room, their search for devices, and their score.
-    Rules across nodes are left to the ranking.
+    Equivalent nodes share the results of the rules that read only room, their search for devices, and their score,
+    and so do the pods of a class. Rules across nodes are left to the ranking.
     """
 
     __slots__ = ("_host", "_ledger", "_needs", "_nodes", "_pod_class", "_pools", "_verdicts", "_waste")
@@ -54,12 +54,14 @@ class Evaluator:
         budget: SearchBudget = WHOLE_BUDGET,
         changes: ChangeLog | None = None,
     ) -> None:
-        self._pod_class = pod_class.local or pod_class
+        self._pod_class = local = pod_class.local or pod_class
         self._nodes = nodes
         self._pools, self._ledger = devices.pools, devices.ledger
         self._host = NodeHost(pod_class, devices, budget, changes)
-        self._needs: dict[NodeSignature, ExtendedNeed | Refused] = {}
-        self._verdicts: dict[Kind, Fit] = {}
+        self._needs, self._verdicts = local.room_verdicts, local.fit_verdicts
+        if len(self._needs) >= KEPT_SIGNATURES or len(self._verdicts) >= KEPT_SIGNATURES:
+            self._needs.clear()
+            self._verdicts.clear()
         waste = pod_class.view.waste
         self._waste = waste if waste is not None and waste.mix else None
 
@@ -127,7 +129,8 @@ class Evaluator:
         host = self._host.visit(state)
         refusal = first_resource_refusal(self._pod_class.room_checks, host)
         need = host.need if refusal is None else Refused(refusal)
-        if len(self._needs) < KEPT_SIGNATURES:
+        # What a migrating node says depends on its slices too, which may change while its signature stays.
+        if len(self._needs) < KEPT_SIGNATURES and not state.migrating:
             self._needs[signature] = need
         return need
 

@@ -24,10 +24,7 @@ class NodeAllocatableResources(ResourceRule[bool]):
     """Keeps pods off hosts without room for the cpu and memory that their devices take; a part of DynamicResources."""
 
     name: ClassVar[str] = "NodeAllocatableResources"
-
-    def signature(self, _: Pod, _view: RuleView) -> object:
-        """Return nothing: requests and claims are already part of the class."""
-        return None
+    has_signature: ClassVar[bool] = False
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices and the feature gate is on, else None."""

@@ -45,12 +45,13 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.domain_ranking import DomainRanking
 from dra_scheduling.fit.kind_rules import kind_scores
 from dra_scheduling.fit.ordered_nodes import OrderedNodes
-from dra_scheduling.fit.pod_needs import PodNeeds, Queries, claim_signature, display_name
-from dra_scheduling.fit.ranking import Ranking
+from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
+from dra_scheduling.fit.ranking import Fit, Ranking, Refused
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
+from dra_scheduling.state.node_state import NodeSignature
 from dra_scheduling.topology.domains import DomainScore
 from dra_scheduling.topology.node_sets import NodeMask
 
@@ -82,6 +83,7 @@ class PodClass:
         "domain_scores",
         "extended",
         "features",
+        "fit_verdicts",
         "has_devices",
         "has_preferences",
         "local",
@@ -98,6 +100,7 @@ class PodClass:
         "resolved",
         "resource_checks",
         "room_checks",
+        "room_verdicts",
         "storage_fit",
     )
 
@@ -124,6 +127,10 @@ class PodClass:
         """The checks that can refuse a ready node without taints."""
         self.room_checks = tuple(takewhile(lambda check: check.rule.reads_only_room, self.resource_checks))
         """The leading resource checks, whose result is the same for all nodes of one `NodeSignature`."""
+        self.room_verdicts: dict[NodeSignature, ExtendedNeed | Refused] = {}
+        """What these checks have said. A node that fills up passes through the signatures of the one before."""
+        self.fit_verdicts: dict[Hashable, Fit] = {}
+        """The scores of plain nodes, by all that they depend on."""
         self.device_fits = [(rule.fit, prepared) for rule, prepared in self.resource_checks[len(self.room_checks) :]]
         """The other resource checks. They run for every node, and a plain tuple unpacks faster than a named one."""
         scores = {rule: score for rule in rulebook.rules if (score := rule.score(self, rulebook.view)) is not None}
@@ -150,7 +157,8 @@ class PodClass:
     def weight(self) -> int:
         """The memory that the class holds, counted in verdicts."""
         if self.local is None:
-            return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_kinds or ())
+            shared = len(self.room_verdicts) + len(self.fit_verdicts)
+            return OWN_WEIGHT + len(self.ranking) + len(self.ordered) + len(self.by_kinds or ()) + shared
         return OWN_WEIGHT + sum(len(check.domains) for check in self.checks)
 
     def with_domain_rules(self, pod: Pod) -> "PodClass":
@@ -212,7 +220,8 @@ class PodClassCache:
         rulebook: Rulebook = DEFAULT_RULEBOOK,
     ) -> None:
         self._rulebook = rulebook._replace(features=features)
-        self._local_rules, self._domain_rules = rulebook.local_rules, rulebook.domain_rules
+        self._local_rules = tuple([rule for rule in rulebook.local_rules if rule.has_signature])
+        self._domain_rules = rulebook.domain_rules
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
         self._kept_verdicts = kept_verdicts
@@ -228,7 +237,8 @@ class PodClassCache:
     def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
         """Return the class of the pod, or why its claims cannot be parsed."""
         local = self._local_class_of(pod, resolved, classes)
-        signatures = [rule.signature(pod, self._rulebook.view) for rule in self._domain_rules]
+        view = self._rulebook.view
+        signatures = [rule.signature(pod, view) for rule in self._domain_rules]
         if not any(signatures) or isinstance(local, Refusal):
             return local
         key = (local, *signatures)

@@ -1,4 +1,4 @@
-"""The jobs of a cluster and their members. Lone pods take no memory here."""
+"""The jobs of a cluster and their members. Of lone pods, only the jobs are kept that were asked for last."""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
@@ -62,6 +62,7 @@ from dra_scheduling.state.commitments import Commitments
 __all__ = ["JobIndex", "JobWatcher", "has_completed"]
 
 JobWatcher = Callable[[Sequence[Pod]], object]
+KEPT_LONE_JOBS = 4_096
 
 
 class JobIndex:
@@ -95,6 +96,8 @@ class JobIndex:
         """The same definitions, counted: most members agree."""
         self._tallies: dict[JobKey, MemberTally] = {}
         self._stand_ins: dict[JobKey, set[ObjectKey]] = {}
+        self._lone_jobs: dict[str, tuple[Pod, Lineage, Job]] = {}
+        """By pod name, with what each was derived from. One turn asks for its job a dozen times."""
         placements.pod_watchers.append(self._touch_member)
 
     def __iter__(self) -> Iterator[Job]:
@@ -268,6 +271,7 @@ class JobIndex:
     def remove_pod(self, key: ObjectKey) -> None:
         """Forget the pod's membership."""
         self._owners.remove_pod(key)
+        self._lone_jobs.pop(key.name, None)
         if self.kept_queues.remembered and (pod := self._placements.pods.get(key)) is not None:
             self.kept_queues.forget(pod)
         self.kubernetes.set_pod(key, "")
@@ -287,6 +291,7 @@ class JobIndex:
         """Note which Queues exist. Without any, a lone pod has its own priority, whatever its labels and owners say."""
         if bool(names) != self._has_queues:
             self._has_queues = bool(names)
+            self._lone_jobs.clear()
             self._regroup(self._pods(self._placements.pods))
 
     def set_job(self, key: JobKey, job: Job | None) -> None:
@@ -433,8 +438,15 @@ class JobIndex:
             self.set_job(key, self.kubernetes.job(key))
 
     def _lone_job(self, pod: Pod) -> Job:
-        job = lone_job(pod, self._owners.lineage(pod), self.priority_classes if self._has_queues else {})
-        kept = self.kept_queues.of(pod)
+        lineage, known = self._owners.lineage(pod), self._lone_jobs.get(pod.metadata.name)
+        if known is not None and known[0] is pod and known[1] is lineage:
+            job = known[2]
+        else:
+            if len(self._lone_jobs) >= KEPT_LONE_JOBS:
+                self._lone_jobs.clear()
+            job = lone_job(pod, lineage, self.priority_classes if self._has_queues else {})
+            self._lone_jobs[pod.metadata.name] = pod, lineage, job
+        kept = pod.spec.node_name and self.kept_queues.of(pod)
         return replace(job, queue=kept) if kept and kept != job.queue else job
 
     def _keep_queues(self, keys: Iterable[ObjectKey], before: Lineage) -> None:
@@ -529,6 +541,7 @@ class JobIndex:
                 self._notify(job.key)
 
     def _class_changed(self, name: str) -> None:
+        self._lone_jobs.clear()
         if self._has_queues:
             self._regroup(self._pods(self._placements.pods))
         for key, job in self._described.items():

@@ -42,7 +42,8 @@ class DeviceID(NamedTuple):
     @property
     def pool_key(self) -> PoolKey:
         """The pool that publishes this device."""
-        return PoolKey(self.driver, self.pool)
+        # Without the constructor of a named tuple, which takes twice as long.
+        return tuple.__new__(PoolKey, self[:2])
 
     def __str__(self) -> str:
         return f"{self.driver}/{self.pool}/{self.device}"

@@ -393,7 +393,8 @@ def claim_key(pod: Pod, entry: str) -> ObjectKey | None:
 
     None where no claim is needed, where the one of a template is not made yet, and where there is no such entry.
     """
-    return claim_keys(pod).get(entry)
+    name = claim_names(pod).get(entry)
+    return ObjectKey(pod.metadata.namespace, name) if name else None
 
 
 keep_old_names(__name__)

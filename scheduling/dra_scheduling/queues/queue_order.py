@@ -124,4 +124,7 @@ def in_victim_order(
 
 
 def _exceeds(amounts: Amounts, bound: Amounts) -> bool:
-    return any(amount > bound.get(name, 0) for name, amount in amounts.items())
+    for name, amount in amounts.items():  # noqa: SIM110 - asked for every job, and a generator costs more
+        if amount > bound.get(name, 0):
+            return True
+    return False

@@ -30,6 +30,8 @@ class _Links:
                 self.device_resources.setdefault(resource.name, resource)
         self.paths: dict[str, tuple[str, ...]] = {}
         self.detached: dict[str, QueueProblem] = {}
+        self.open: set[str] = set()
+        """The queues that were found to take pods."""
         level = self.children.get(ROOT, [])
         for _ in range(DEEPEST):
             self.paths.update({name: (name, *self.paths.get(terms[name].parent, ())) for name in level})
@@ -149,7 +151,7 @@ class QueueTree:
 
     def refusal(self, queue: str) -> Refusal | None:
         """Return why no new pod can run in the queue, or None. Without any Queues every name is good."""
-        if not self.objects:
+        if not self.objects or queue in self._links.open:
             return None
         if queue not in self.objects:
             advice = "create it, or name another one in the label kai.scheduler/queue"
@@ -160,6 +162,7 @@ class QueueTree:
         if children := self.children(queue):
             names = in_short(children, SHOWN_NAMES)
             return _refusal("QueueNotLeaf", f"queue {queue} has child queues ({names}): pods run in leaf queues only")
+        self._links.open.add(queue)
         return None
 
     def diverging_ancestors(self, one: str, other: str) -> tuple[str, str]:

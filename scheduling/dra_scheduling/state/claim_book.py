@@ -4,7 +4,8 @@ The ledger follows the API: a device is taken while any claim, unfinished BindRe
 published or not.
 """
 
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable
+from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -20,6 +21,7 @@ from dra_scheduling.state.change_log import ChangeLog
 NOTHING_HELD = Held("")
 NO_POD = ""
 """Stands for the pod, and its entry, of an allocation that a claim is given before it has a consumer."""
+_pool_key = attrgetter("pool_key")
 
 
 class Intent(NamedTuple):
@@ -98,13 +100,15 @@ class ClaimBook:
 
     def intended_allocation(self, key: ObjectKey) -> AllocationResult | None:
         """Return the allocation that is on its way to this claim, with its node selector, if there is one."""
+        coming = self._intents_for(key) if key in self._intents else None
         # Should they disagree, the order of arrival must not decide: a rollback changes it.
-        first = min(self._intents_for(key), key=lambda one: (one[0], one[1].entry), default=None)
-        return None if first is None else first[1].allocation
+        return coming[min(coming)].allocation if coming else None
 
     def intended_consumers(self, key: ObjectKey) -> frozenset[str]:
         """Return the uids of the pods that are about to become consumers of the claim."""
-        return frozenset(pod_uid for pod_uid, _ in self._intents_for(key) if pod_uid != NO_POD)
+        if key not in self._intents:
+            return frozenset()
+        return frozenset([pod_uid for pod_uid, _ in self._intents_for(key) if pod_uid != NO_POD])
 
     def special_claims_of(self, pod: Pod) -> tuple[ResourceClaim, ...]:
         """Return the special claims that exist for exactly this pod, by name."""
@@ -191,7 +195,7 @@ class ClaimBook:
     def hold(self, source: Source, now: Held) -> list[DeviceID]:
         """Let the source hold this instead of what it held; return the devices of which more is free now."""
         ledger = self._ledger
-        before = ledger.held.get(source, NOTHING_HELD)
+        before = ledger.said_by(source) or NOTHING_HELD
         if before == now:
             return []
         taken = [device for device in now.devices if not ledger.is_taken(device)]
@@ -199,7 +203,7 @@ class ClaimBook:
             taken += [share.device for share in now.shares if not ledger.has_share(now.holder, share)]
         if devices := now.everything:
             ledger.hold(source, now.holder, now.devices, now.shares)
-            for key in {device.pool_key for device in devices}:
+            for key in set(map(_pool_key, devices)):
                 self._pools.teach(key, ledger)
         else:
             ledger.release(source)
@@ -221,12 +225,14 @@ class ClaimBook:
         before = self._assumed.get(key)
         self._changes.journal.note(lambda: self.forget(key) if before is None else self.assume(key, before))
 
-    def _intents_for(self, key: ObjectKey) -> Iterator[tuple[str, Intent]]:
-        """Yield what is on its way to the claim, with the pod: another claim that had this name gets nothing more."""
+    def _intents_for(self, key: ObjectKey) -> dict[tuple[str, str], Intent]:
+        """Return what is on its way to the claim, by pod and entry. An earlier claim of this name gets nothing more."""
         claim = self._claims.get(key)
-        for (pod_uid, _), intent in self._intents.get(key, {}).items():
-            if not intent.is_promised and (claim is None or intent.claim_uid in {"", claim.metadata.uid}):
-                yield pod_uid, intent
+        return {
+            user: intent
+            for user, intent in self._intents[key].items()
+            if not intent.is_promised and (claim is None or intent.claim_uid in {"", claim.metadata.uid})
+        }
 
     def _prospects(self, intents: Iterable[Intent]) -> list[object]:
         return [self._prospect(intent.claim) for intent in intents if intent.claim is not None]

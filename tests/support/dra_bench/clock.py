@@ -8,6 +8,9 @@ from statistics import median
 
 import msgspec
 
+GC_THRESHOLDS = (50_000, 20, 100)
+"""Those of the operator. They are repeated here, since this benchmark also measures other commits."""
+
 
 class Took(msgspec.Struct, frozen=True):
     """Milliseconds by the clock, and of processor time of this process."""
@@ -37,12 +40,15 @@ def timed(action: Callable[[], object]) -> Took:
 
 @contextmanager
 def frozen_heap() -> Iterator[None]:
-    """Hide all objects so far from the garbage collector, as the operator does after it has listed everything."""
+    """Set the garbage collector as the operator does once it has listed everything: it runs seldom, and skips that."""
+    before = gc.get_threshold()
     gc.collect()
     gc.freeze()
+    gc.set_threshold(*GC_THRESHOLDS)
     try:
         yield
     finally:
+        gc.set_threshold(*before)
         gc.unfreeze()
 
 
