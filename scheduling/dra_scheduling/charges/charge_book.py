@@ -44,9 +44,27 @@ class ChargeBook:
         self.releases = 0
         """How often a queue's charge has fallen, or has become preemptible."""
         self._journal = journal
+        self._tried_pods: dict[ObjectKey, bool] = {}
+        self._tried_claims: dict[ObjectKey, bool] = {}
+        """What trials have touched, and whether the last touch was a rollback."""
+        self._has_read_trial = len(journal) > 0
         self._by_input: dict[PoolKey | JobKey, set[ObjectKey]] = {}
         self._estimated_pods: set[ObjectKey] = set()
         self._estimated_claims: set[ObjectKey] = set()
+
+    def touch_pod(self, key: ObjectKey) -> None:
+        """Note that a pod, its commitment or its job has changed."""
+        if self._journal.is_open:
+            self._tried_pods[key] = self._journal.is_undoing
+        else:
+            self.touched_pods.add(key)
+
+    def touch_claim(self, key: ObjectKey) -> None:
+        """Note that a claim, or what is on its way to it, has changed."""
+        if self._journal.is_open:
+            self._tried_claims[key] = self._journal.is_undoing
+        else:
+            self.touched_claims.add(key)
 
     def touch_input(self, key: PoolKey | JobKey) -> None:
         """Note that a group or the slices of a pool have changed."""
@@ -71,6 +89,8 @@ class ChargeBook:
 
     def refresh(self) -> None:
         """Derive the touched entries again."""
+        if self._tried_pods or self._tried_claims:
+            self._follow_trials()
         if self.touched_pods:
             pods, self.touched_pods = self.touched_pods, set()
             for key in pods:
@@ -79,6 +99,14 @@ class ChargeBook:
             claims, self.touched_claims = self.touched_claims, set()
             for key in claims:
                 self._refresh_claim(key)
+
+    def _follow_trials(self) -> None:
+        """Count as touched what trials have changed, unless all of it was rolled back before anybody looked."""
+        is_over = not self._journal
+        is_unseen, self._has_read_trial = is_over and not self._has_read_trial, not is_over
+        for tried, touched in ((self._tried_pods, self.touched_pods), (self._tried_claims, self.touched_claims)):
+            touched.update([key for key, is_undone in tried.items() if not (is_unseen and is_undone)])
+            tried.clear()
 
     def _refresh_pod(self, key: ObjectKey) -> None:
         now = self.reader.of_pod(key)

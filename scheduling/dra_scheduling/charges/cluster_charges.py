@@ -147,7 +147,7 @@ class ClusterCharges:
     def touch_pod(self, key: ObjectKey) -> None:
         """Note that a pod, its commitment or its job has changed."""
         if self._followed is not None:
-            self._followed.touched_pods.add(key)
+            self._followed.touch_pod(key)
 
     def touch_nodes(self, reach: Reach) -> None:
         """Note that the devices of these nodes have changed."""
@@ -230,7 +230,7 @@ class ClusterCharges:
 
     def _touch_claim(self, key: ObjectKey) -> None:
         if self._followed is not None:
-            self._followed.touched_claims.add(key)
+            self._followed.touch_claim(key)
 
     def _follow_tree(self) -> None:
         tree, book = self.sources.tree, self._book

@@ -20,7 +20,7 @@ from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.fractions import SIZE_ALTERNATIVE
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
 
 OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
@@ -83,6 +83,9 @@ class QueueLimits:
 
         A pod that has a place is asked as if it were to move: it fits unless its queue is above a ceiling already.
         """
+        if self._journal.is_open and self._needs_no_charges(pod):
+            # Otherwise the charges of the trial would be derived for this alone, and again after it.
+            return None
         book = self._charges.book()
         entry = None if book is None else book.pods.get(pod.key)
         if book is None or entry is None or entry.own.payer.queue == OTHER_SCHEDULERS:
@@ -126,6 +129,17 @@ class QueueLimits:
             if key in found or claim.payer.stage is Stage.PENDING:
                 demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
                 self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
+
+    def _needs_no_charges(self, pod: Pod) -> bool:
+        """Whether the pod's queue takes it whatever is charged: there is no ceiling, and no queue owns its claims."""
+        sources, claims = self._sources, self._sources.claims
+        if not sources.tree or sources.placements.pods.get(pod.key) is not pod:
+            return False
+        if sources.placements.takes_room(pod.metadata.uid) or self.has_ceiling(pod):
+            return False
+        return sources.tree.refusal(sources.jobs.job_of(pod).queue) is None and not any(
+            claims.held_allocation(key) or labelled_queue(claims.get(key)) for key in claim_keys(pod).values()
+        )
 
     def _set_planned(self, key: tuple[type, ObjectKey], entry: ChargeEntry | None) -> None:
         before = self._planned.pop(key, None)

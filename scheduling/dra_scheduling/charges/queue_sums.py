@@ -113,17 +113,15 @@ class QueueSums:
             self._count(now, 1, unchanged)
 
     def _count(self, entry: ChargeEntry, sign: int, unchanged: Figure | None) -> None:
-        (queue, stage, is_preemptible), amounts = entry.payer[:3], entry.demand.expected
-        overlaps = stage in _OVERLAPPING
-        if overlaps:
-            self._add(queue, Figure.CHARGED, self._handed_over(queue), 1)
+        (queue, stage, is_preemptible, _, _), amounts = entry.payer, entry.demand.expected
+        handed_over = self._handed_over(queue) if stage in _OVERLAPPING else None
         for figure in FIGURES[stage]:
             if figure is not unchanged:
                 self._add(queue, figure, amounts, sign)
         if not is_preemptible and stage <= Stage.PROMISED:
             self._add(queue, Figure.NON_PREEMPTIBLE, amounts, sign)
-        if overlaps:
-            self._add(queue, Figure.CHARGED, self._handed_over(queue), -1)
+        if handed_over is not None and handed_over != (now := self._handed_over(queue)):
+            self._add(queue, Figure.CHARGED, plus(handed_over, now, -1), 1)
 
     def _handed_over(self, queue: str) -> Amounts:
         """Return what passes from leaving pods to promised ones within the queue, and so is charged only once."""
@@ -133,8 +131,8 @@ class QueueSums:
         return {name: min(amount, leaving[name]) for name, amount in promised.items() if name in leaving}
 
     def _add(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:
-        if amounts:
-            _add_to(self._own, (queue, figure), amounts, sign)
+        _add_to(self._own, (queue, figure), amounts, sign)
+        if len(self._paths.get(queue, ())) > 1:
             self._add_above(queue, figure, amounts, sign)
 
     def _add_above(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:

@@ -1,6 +1,8 @@
 """Sets of small numbers as whole numbers: bit `i` stands for the number `i`."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Container, Iterable, Iterator, Sequence
+from functools import lru_cache
+from itertools import compress
 
 
 def smallest(mask: int, count: int) -> int:
@@ -28,6 +30,16 @@ def members(mask: int) -> Iterator[int]:
         bit = mask & -mask
         yield bit.bit_length() - 1
         mask ^= bit
+
+
+def mask_among(items: Sequence[str], wanted: Container[str]) -> int:
+    """Return the places of the items that are wanted."""
+    return sum(compress(_bits(len(items)), map(wanted.__contains__, items)))
+
+
+@lru_cache(maxsize=256)
+def _bits(count: int) -> tuple[int, ...]:
+    return tuple([1 << number for number in range(count)])
 
 
 def packed(mask: int, kept: int) -> int:

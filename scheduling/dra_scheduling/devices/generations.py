@@ -342,7 +342,7 @@ def _line_up(seen: list[tuple[IndexedSlice, int]], place: NodePlace) -> tuple[Sl
 
 def number_of(home: IndexedSlice, name: str) -> int:
     """Return the number of the device in its slice. Raises KeyError if it is not there."""
-    for number, device in enumerate(home.devices):
-        if device.name == name:
-            return number
-    raise KeyError(name)
+    try:
+        return home.names.index(name)
+    except ValueError:
+        raise KeyError(name) from None

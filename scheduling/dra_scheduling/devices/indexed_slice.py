@@ -1,6 +1,7 @@
 """A ResourceSlice with what is worked out about its devices once and for all of its life."""
 
 from collections.abc import Iterable
+from functools import lru_cache
 from typing import NamedTuple
 
 import msgspec
@@ -140,6 +141,7 @@ class IndexedSlice:
         "key",
         "memberships",
         "name",
+        "names",
         "needs",
         "pinned",
         "placements",
@@ -156,6 +158,7 @@ class IndexedSlice:
         self.name = content.metadata.name
         self.key = PoolKey(spec.driver, spec.pool.name)
         self.devices = spec.devices
+        self.names = _shared(tuple([device.name for device in spec.devices]))
         self.everything = (1 << len(spec.devices)) - 1
         self.placements = _placements(content, features)
         self.reach = _reach(self.placements)
@@ -287,6 +290,12 @@ def ignored_selectors(content: ResourceSlice) -> tuple[NodeSelector, ...]:
     spec = content.spec
     every = [one.node_selector for one in spec.devices] if spec.per_device_node_selection else [spec.node_selector]
     return tuple(one for one in every if one is not None and len(one.node_selector_terms) > 1)
+
+
+@lru_cache(maxsize=1_024)
+def _shared(names: tuple[str, ...]) -> tuple[str, ...]:
+    """Return one object for all slices whose devices have the same names."""
+    return names
 
 
 def _placements(content: ResourceSlice, features: Features) -> Placements:

@@ -11,7 +11,7 @@ import msgspec
 from dra_deprecated.old_methods import OldNodePool
 from dra_scheduling.basics.features import LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
-from dra_scheduling.devices.bits import members
+from dra_scheduling.devices.bits import mask_among, members
 from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
 from dra_scheduling.devices.consumable_capacity import Amounts, room_left
 from dra_scheduling.devices.device_sizes import Sizes, portions_of, sizes_of, too_small, whole_rooms
@@ -358,13 +358,10 @@ class PoolOnNode(OldNodePool):
         """Return the devices that somebody has for himself, and those that are shared."""
         dedicated = shared = 0
         for slice_view in self.slice_views:
-            bit = 1 << slice_view.offset
-            for device in slice_view.indexed_slice.devices:
-                if device.name in taken.dedicated:
-                    dedicated |= bit
-                if device.name in taken.shared:
-                    shared |= bit
-                bit <<= 1
+            names = slice_view.indexed_slice.names
+            dedicated |= mask_among(names, taken.dedicated) << slice_view.offset
+            if taken.shared:
+                shared |= mask_among(names, taken.shared) << slice_view.offset
         return dedicated, shared
 
     def _rooms(self, taken: TakenDevices | None, charged: int) -> dict[int, dict[str, int]]:

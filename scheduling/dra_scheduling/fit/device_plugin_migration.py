@@ -12,6 +12,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.devices.selections import selection
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.model.pods import Pod
 from kube_cel import CompileError
 
 WAKE = ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.CLASSES | ClusterEvent.SLICES
@@ -23,7 +24,10 @@ class DevicePluginMigration(ResourceRule[bool]):
     name: ClassVar[str] = "DevicePluginMigration"
     # It reads more only of a migrating node, and such a node shares its signature with no other.
     reads_only_room: ClassVar[bool] = True
-    has_signature: ClassVar[bool] = False
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices, else None."""

@@ -7,6 +7,7 @@ from dra_scheduling.allocation.pod_claims import ResolvedClaims, reach_refusal
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.rule import ResourceRule, Rule, RuleView, Wanted
+from dra_scheduling.model.pods import Pod
 
 
 class AllocatedClaims(Rule[ResolvedClaims]):
@@ -15,7 +16,10 @@ class AllocatedClaims(Rule[ResolvedClaims]):
     name: ClassVar[str] = "AllocatedClaims"
     part_of: ClassVar[str] = "DynamicResources"
     is_of_instance_type: ClassVar[bool] = True
-    has_signature: ClassVar[bool] = False
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: the claims themselves are part of what makes a class."""
+        return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> ResolvedClaims | None:
         """Return the claims, None where none of them has devices."""
@@ -32,7 +36,10 @@ class DynamicResources(ResourceRule[bool]):
 
     name: ClassVar[str] = "DynamicResources"
     is_prerequisite: ClassVar[bool] = True
-    has_signature: ClassVar[bool] = False
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices, else None."""

@@ -7,6 +7,7 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.host import ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
 from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.model.pods import Pod
 
 
 class ExtendedResources(ResourceRule[PodNeeds]):
@@ -16,7 +17,10 @@ class ExtendedResources(ResourceRule[PodNeeds]):
     part_of: ClassVar[str] = "NodeResourcesFit"
     reads_only_room: ClassVar[bool] = True
     is_prerequisite: ClassVar[bool] = True
-    has_signature: ClassVar[bool] = False
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> PodNeeds | None:
         """Return the needs of the pods, None if they request no extended resource."""

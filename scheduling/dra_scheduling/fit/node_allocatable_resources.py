@@ -24,7 +24,10 @@ class NodeAllocatableResources(ResourceRule[bool]):
     """Keeps pods off hosts without room for the cpu and memory that their devices take; a part of DynamicResources."""
 
     name: ClassVar[str] = "NodeAllocatableResources"
-    has_signature: ClassVar[bool] = False
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
 
     def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
         """Return True if the pods may need devices and the feature gate is on, else None."""

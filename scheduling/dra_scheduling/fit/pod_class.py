@@ -220,8 +220,7 @@ class PodClassCache:
         rulebook: Rulebook = DEFAULT_RULEBOOK,
     ) -> None:
         self._rulebook = rulebook._replace(features=features)
-        self._local_rules = tuple([rule for rule in rulebook.local_rules if rule.has_signature])
-        self._domain_rules = rulebook.domain_rules
+        self._local_rules, self._domain_rules = rulebook.local_rules, rulebook.domain_rules
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
         self._kept_verdicts = kept_verdicts

@@ -7,12 +7,14 @@ What nodes said of a trial is taken back with it: a ranking notes what it forget
 """
 
 import heapq
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import final
 
 import msgspec
 
 from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold
 from dra_scheduling.fit.score_profiles import AS_THEY_ARE, Score, ScoreOrder
 from dra_scheduling.state.change_log import ChangeLog, Everything, LogMark
@@ -63,6 +65,39 @@ class OnlyNodes(msgspec.Struct, frozen=True):
     refusal: Refusal
 
 
+class _RefusalTally:
+    """On how many nodes each refusal holds. Nodes that look the same share one object, so there are few."""
+
+    __slots__ = ("_counts", "_distinct", "_left_out", "_verdicts", "unknown")
+
+    def __init__(self, verdicts: Mapping[str, Refused | Unknown]) -> None:
+        refusals = [verdict.refusal for verdict in verdicts.values()]
+        self._verdicts = verdicts
+        self._distinct = dict(zip(map(id, refusals), refusals, strict=True))
+        self._counts: dict[int, int] = Counter(map(id, refusals))
+        self._left_out: set[str] = set()
+        self.unknown = list(map(type, verdicts.values())).count(Unknown)
+
+    def take_out(self, node: str) -> bool:
+        """Leave out a node whose verdict is about to change; return whether that is cheaper than counting anew."""
+        if node not in self._left_out:
+            self._left_out.add(node)
+            self._add(node, -1)
+        return len(self._left_out) <= len(self._verdicts)
+
+    def counted(self) -> list[tuple[Refusal, int]]:
+        """Return the refusals as they are now, each with its number of nodes."""
+        while self._left_out:
+            self._add(self._left_out.pop(), 1)
+        return [(self._distinct[identity], nodes) for identity, nodes in self._counts.items()]
+
+    def _add(self, node: str, step: int) -> None:
+        if (verdict := self._verdicts.get(node)) is not None:
+            identity = id(verdict.refusal)
+            exchange(self._distinct, identity, verdict.refusal if add_count(self._counts, identity, step) else None)
+            self.unknown += step * (type(verdict) is Unknown)
+
+
 class Ranking:
     """Summary of all nodes on one pod class, with a heap of those that fit."""
 
@@ -79,6 +114,7 @@ class Ranking:
         "_refusals",
         "_summary",
         "_takes",
+        "_tally",
         "_tried",
     )
 
@@ -95,6 +131,7 @@ class Ranking:
         self._refusals: dict[str, Refused | Unknown] = {}
         self._postponed: set[str] = set()
         self._summary: Summary | None = None
+        self._tally: _RefusalTally | None = None
         self._journal = NO_JOURNAL
         self._tried: frozenset[str] | Everything = frozenset()
 
@@ -187,17 +224,14 @@ class Ranking:
     def summary(self) -> Summary:
         """Return why no node takes the pod class; asked for only when `best` has none."""
         if self._summary is None:
-            said = self._refusals.values()
-            refusals = [verdict.refusal for verdict in said]
-            skipped = self._node_count - len(self)
-            others = [(self._only.refusal, skipped)] if self._only is not None and skipped else []
+            tally = self._tally = self._tally or _RefusalTally(self._refusals)
+            counted, skipped = tally.counted(), self._node_count - len(self)
+            if self._only is not None and skipped:
+                counted.append((self._only.refusal, skipped))
             wake = ClusterEvent.NODE
-            for each in {refusal.wake for refusal in (*refusals, *(one for one, _ in others))}:
+            for each in {refusal.wake for refusal, _ in counted}:
                 wake |= each
-            is_unknown = Unknown in set(map(type, said))
-            self._summary = Summary(
-                fold(refusals, others), len(refusals) + (skipped if others else 0), wake, is_unknown
-            )
+            self._summary = Summary(fold((), counted), sum([nodes for _, nodes in counted]), wake, tally.unknown > 0)
         return self._summary
 
     def _evaluate_all(self, nodes: Iterable[str], changes: ChangeLog, evaluate: Evaluate) -> None:
@@ -205,7 +239,7 @@ class Ranking:
         for score in self._fits.values():
             self._order.dropped(score)
         self._fits, self._refusals, self._postponed, self._heap = {}, {}, set(), []
-        self._summary = None
+        self._summary = self._tally = None
         self._cursor, self._takes = changes.end, changes.shared_takes
         self._changed = None
         if start is not None and self._journal.is_kept:
@@ -232,7 +266,7 @@ class Ranking:
             self._fits, self._refusals, self._postponed, self._heap = fits, refusals, postponed, heap
             for score in fits.values():
                 self._order.noted(score)
-            self._summary = None
+            self._summary = self._tally = None
             self._changed = None
             set_place()
 
@@ -295,6 +329,8 @@ class Ranking:
         score = self._fits.pop(node, None)
         if score is not None:
             self._order.dropped(score)
+        if self._tally is not None and not self._tally.take_out(node):
+            self._tally = None
         self._refusals.pop(node, None)
         self._postponed.discard(node)
 

@@ -97,8 +97,6 @@ class Rule(Generic[Prepared]):
     is_of_instance_type: ClassVar[bool] = False
     """Whether its answer differs by instance type: a host that may become many asks for all of them at once."""
 
-    has_signature: ClassVar[bool] = True
-    """False if it reads only requests and claims, which are part of every class."""
     is_monotone: ClassVar[bool] = True
     """Whether evicting pods never makes it refuse a host, so that a refusal without all victims is a proof."""
 
@@ -107,11 +105,9 @@ class Rule(Generic[Prepared]):
         """The plugin of kube-scheduler that does the same."""
         return self.part_of or self.name
 
-    def signature(self, pod: Pod, view: RuleView, /) -> object:  # noqa: ARG002 - for the rules that have one
+    def signature(self, pod: Pod, view: RuleView, /) -> object:
         """Return what the rule reads of the pod and the objects it names, JSON-encodable. Equal ones share a class."""
-        if self.has_signature:
-            raise NotImplementedError
-        return None
+        raise NotImplementedError
 
     def prepare(self, wanted: Wanted, view: RuleView) -> Prepared | Refusal | None:
         """Return what such pods require of hosts, None for nothing, or why no host can take them.

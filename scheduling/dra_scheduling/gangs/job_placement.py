@@ -41,18 +41,20 @@ class JobPlacement(msgspec.Struct, frozen=True, kw_only=True):
         return self.refusals[0] if self.refusals else None
 
 
-def place_job(
+def place_job(  # noqa: PLR0913 - the terms of one placement
     cluster: Cluster,
     trial: Statement,
     pods: Sequence[Pod],
     budget: SearchBudget,
     within: Collection[str] | None = None,
     hints: HintsOf = no_hints,
+    *,
+    is_kept: bool = True,
 ) -> JobPlacement:
     """Assume the `NextStep` of a job in the statement, on any nodes or on those `within`.
 
     `pods` are pending members of one job. What was promised to them is free for this, and is tried first. After a
-    refusal the statement is as it was.
+    refusal the statement is as it was. Unless the placement `is_kept`, the caller rolls it back at once.
     """
     step, start = _step_of(cluster, pods), trial.checkpoint()
     own = {pod.key: hints(pod) for pod in (step.pods if step else pods[:1])}
@@ -65,7 +67,8 @@ def place_job(
     if step is None:
         outcome, steps = decide_pod(cluster, pods[0], budget, replace(own[pods[0].key], within=within))
         if isinstance(outcome, Assignment):
-            trial.assume(outcome)
+            if is_kept:
+                trial.assume(outcome)
             return JobPlacement(assignments=(outcome,), steps=steps)
         found = JobPlacement(refusals=(outcome,), steps=steps)
     elif isinstance(root := step.shortfall(own), Refusal):

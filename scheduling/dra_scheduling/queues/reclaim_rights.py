@@ -17,6 +17,7 @@ from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts, f
 from dra_scheduling.queues.fair_shares import ShareTable
 
 SHARES_CHANGE = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.ROOM | ClusterEvent.DEVICES
+_OF_NODES = frozenset(NODE_RESOURCES)
 
 
 class Reclaimer(msgspec.Struct, frozen=True, kw_only=True):
@@ -91,7 +92,7 @@ class ReclaimRights:
             return self.refusal
         own, other = self._pairs[victim.queue]
         last = _last_part(victim)
-        rests = plus(plus(other.held, taken, -1), victim.amounts, -1)
+        rests = plus(plus(other.held, taken, -1) if taken else other.held, victim.amounts, -1)
         left = {name: rests.get(name, 0) + last.get(name, 0) for name in self._at_stake(victim)}
         over = [name for name, amount in left.items() if amount > other.deserved[name]]
         if not over:
@@ -176,7 +177,7 @@ class ReclaimRights:
         0 would void every device quota.
         """
         common = [name for name in self._demand if victim.amounts.get(name)]
-        if all(name in NODE_RESOURCES for name in common):
+        if _OF_NODES.issuperset(common):
             return common
         return [name for name in common if name not in NODE_RESOURCES or name in self._table.contended]
 
@@ -227,7 +228,8 @@ class VictimTally:
 
 def _last_part(victim: VictimCharge) -> Amounts:
     """Return the part that needs the strongest justification: a job's minimum goes after its surplus."""
-    return victim.amounts if victim.surplus == victim.amounts else plus(victim.amounts, victim.surplus, -1)
+    is_mixed = victim.surplus and victim.surplus != victim.amounts
+    return plus(victim.amounts, victim.surplus, -1) if is_mixed else victim.amounts
 
 
 def _refusal(reason: str, message: str) -> Refusal:

@@ -82,8 +82,8 @@ class ResourceShares:
         for parent in parents:
             levels[0 if parent == ROOT else len(self._tree.path(parent))].add(parent)
         moved: dict[str, int] = {}
-        for depth in range(DEEPEST):
-            for parent in levels[depth]:
+        while levels and (depth := min(levels)) < DEEPEST:
+            for parent in levels.pop(depth):
                 whole = self._total if parent == ROOT else moved.get(parent, self.shares.get(parent, 0))
                 found = self._divided(whole, self._below[parent])
                 moved |= found

@@ -118,7 +118,8 @@ class ClaimBook:
     def apply(self, claim: ResourceClaim) -> ClusterEvent:
         """Take over a claim's state; return what pods it could help."""
         key = claim.key
-        state = self._state_of(key)
+        # Nobody is woken by a trial.
+        state = None if self._changes.journal.is_open else self._state_of(key)
         before = self._claims.get(key)
         freed: list[DeviceID] = []
         if before is not None:
@@ -133,7 +134,7 @@ class ClaimBook:
         if owner:
             self._special.setdefault(owner, set()).add(key)
         freed += self.hold(claim_source(claim), held_by(holder_of(claim), claim.status.allocation))
-        change = ClusterEvent.NOTHING if self._state_of(key) == state else ClusterEvent.CLAIMS
+        change = ClusterEvent.NOTHING if state and self._state_of(key) == state else ClusterEvent.CLAIMS
         is_replaced = before is not None and before.metadata.uid != claim.metadata.uid
         # A status that a statement tries out does not come from the API server.
         if (is_replaced or claim.status.allocation is not None) and not self._changes.journal.is_open:

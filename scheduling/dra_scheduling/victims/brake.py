@@ -108,7 +108,7 @@ def _started(pod: Pod) -> float:
     return seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
 
 
-@lru_cache(maxsize=1_024)
+@lru_cache(maxsize=16_384)
 def _record_name(kind: str, name: str) -> str:
     readable = re.sub(r"[^a-z0-9]+", "-", f"{kind.partition('.')[0]}-{name}".lower())[:54]
     return f"{readable}-{sha256(f'{kind}/{name}'.encode()).hexdigest()[:8]}".lstrip("-")

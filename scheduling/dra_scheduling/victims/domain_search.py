@@ -7,6 +7,7 @@ Then units are put back, the most important first. Where counting is exact, all 
 import heapq
 from bisect import bisect_left
 from collections.abc import Collection, Iterable, Sequence
+from operator import attrgetter
 from typing import NamedTuple
 
 from dra_scheduling.state.assignments import Assignment
@@ -17,6 +18,7 @@ from dra_scheduling.victims.units import FREE, Cost, Unit, cost_of, loss_by, occ
 
 FEW_UNITS = 10
 """The subsets of so many units are searched for a cheaper set."""
+_is_bound_met = attrgetter("is_met")
 
 
 class Solution(NamedTuple):
@@ -108,7 +110,7 @@ class DomainSearch:
                 return
             unit = paid[undecided - 1]
             self._restore((unit,))
-            if all(bound.is_met for bound in self._bounds):
+            if self._is_met():
                 branch(undecided - 1, chosen)
             self._release((unit,))
             if is_cheaper(more := [unit, *chosen]):
@@ -167,8 +169,10 @@ class DomainSearch:
             for bound in reversed(self._bounds):
                 self._fill(bound, units)
         for unit in reversed(units):
-            if unit in self._counted and self._may_spare(unit):
+            if unit in self._counted:
                 self._restore((unit,))
+                if not self._is_met():
+                    self._release((unit,))
         return [unit for unit in units if unit in self._counted]
 
     def _fill(self, bound: RoomBound, units: Sequence[Unit]) -> None:
@@ -213,9 +217,12 @@ class DomainSearch:
 
     def _may_spare(self, unit: Unit) -> bool:
         self._restore((unit,))
-        is_met = all(bound.is_met for bound in self._bounds)
+        is_met = self._is_met()
         self._release((unit,))
         return is_met
+
+    def _is_met(self) -> bool:
+        return all(map(_is_bound_met, self._bounds))
 
     def _count_only(self, units: Iterable[Unit]) -> None:
         wanted = set(units)

@@ -51,12 +51,15 @@ class LeastCosts:
         if tier == FREE:
             return Cost()
         jobs = int(not occupants.has_other_members(one))
-        loss = loss_of((one,), occupants.now) + (stop_loss((one,), occupants.now) if jobs else 0)
-        return Cost(0, tier, loss, 1, jobs, one.standing.priority, one.age)
+        if one.least_cost[0] != (terms := (tier, jobs, occupants.now)):
+            loss = loss_of((one,), occupants.now) + (stop_loss((one,), occupants.now) if jobs else 0)
+            one.least_cost = terms, Cost(0, tier, loss, 1, jobs, one.standing.priority, one.age)
+        cost: Cost = one.least_cost[1]
+        return cost
 
     def _of_gang(self, one: Occupant) -> Cost | None:
         """Return the cost of the gang that goes with the pod; None if it may go with less."""
-        if not one.is_placed_member:
+        if not one.is_placed_member or one.is_evicted_singly:
             return None
         if (key := one.job.key) not in self._gangs:
             self._gangs[key] = None

@@ -1,11 +1,11 @@
-"""The pods on each node, as possible victims. This is a cache: a node is read again after it has changed."""
+"""The pods on each node, as possible victims. This is a cache: a node and a pod are read again after a change."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable, Mapping
+from collections.abc import Callable, Hashable, Iterable, Mapping
 from enum import IntEnum
 from functools import cached_property
 from math import inf
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -20,13 +20,15 @@ from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, ResourceClaim
 from dra_scheduling.model.holds import CONTROLLER, Hold, HoldCharge
-from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.state.node_state import DAEMON_SET, charge_of
+from dra_scheduling.victims.node_bounds import NodeBounds
 
 KEPT_TABLES = 64
+Table = TypeVar("Table")
 
 
 class OccupantState(IntEnum):
@@ -73,9 +75,21 @@ class Occupant:
         self.is_grouped = job.key.kind != LONE_POD
         self.has_pod_group = self.is_grouped and job.key in cluster.jobs.groups
         """False for a pod that is only grouped by its owner, which ranks like a lone pod."""
+        self.is_placed_member = self.is_grouped and self.standing.state >= OccupantState.RUNNING
+        """Whether it counts towards the minimum of a group."""
+        self.is_leaving = self.standing.state is OccupantState.LEAVING
+        """Whether it goes in any case."""
+        self.is_evicted_singly = job.is_evicted_singly
         self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
         self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
+        self.is_outdated = hold is not None
+        """Whether it is to be read again with its node. Holds are not followed one by one."""
+        self._claim_keys: tuple[ObjectKey, ...] | None = None
+        self._read_claims: list[ResourceClaim] | None = None
+        self._promised: int | None = None
+        self.least_cost: tuple[Hashable, Any] = (None, None)
+        """What `LeastCosts` has found last, behind all that it depends on."""
 
     @property
     def uid(self) -> str:
@@ -88,22 +102,27 @@ class Occupant:
         return str(self.pod.key) if self.hold is None else f"the place held {self.hold.reason}"
 
     @property
-    def is_leaving(self) -> bool:
-        """Whether it goes in any case."""
-        return self.standing.state is OccupantState.LEAVING
-
-    @property
-    def is_placed_member(self) -> bool:
-        """Whether it counts towards the minimum of a group."""
-        return self.is_grouped and self.standing.state >= OccupantState.RUNNING
-
-    @property
     def claims(self) -> list[ResourceClaim]:
         """Its claims, the special claim included."""
         if self.hold is not None:
             return []
         book = self._cluster.claims
-        return [*filter(None, map(book.get, claim_keys(self.pod).values())), *book.special_claims_of(self.pod)]
+        if self._claim_keys is None:
+            self._claim_keys = tuple(claim_keys(self.pod).values())
+        return [*filter(None, map(book.get, self._claim_keys)), *book.special_claims_of(self.pod)]
+
+    def stands_for(self, pod: Pod, node: str) -> bool:
+        """Whether all that was read is still true of this pod, so that only its neighbours have changed."""
+        if self.is_outdated or self.pod is not pod or self.node != node:
+            return False
+        if self.is_grouped:
+            jobs = self._cluster.jobs
+            job = jobs.job_of(pod)
+            if self.job != (jobs.whole(job) if job.is_gang else job) or self.has_pod_group != (job.key in jobs.groups):
+                return False
+        if self._read_claims is not None and self._read_claims != self.claims:
+            return False
+        return self._promised is None or self._promised == self._promised_devices()
 
     def evict(self, statement: Statement) -> None:
         """Let it be gone by trial."""
@@ -132,7 +151,7 @@ class Occupant:
     @cached_property
     def devices(self) -> frozenset[DeviceID]:
         """The devices that it uses or is promised, alone or with others."""
-        allocations = [claim.status.allocation for claim in self.claims]
+        allocations = [claim.status.allocation for claim in self._noted_claims()]
         if self.hold is not None:
             allocations += self.hold.allocations.values()
         elif (commitment := self._cluster.placements.commitment_of(self.pod.key)) is not None:
@@ -147,7 +166,7 @@ class Occupant:
     @cached_property
     def is_size_fixed(self) -> bool:
         """Whether its replacement needs as many devices of its own, on whichever node."""
-        claims = self.claims
+        claims = self._noted_claims()
         requests = (request.exactly for claim in claims for request in claim.spec.devices.requests)
         is_exact = all(one is not None and one.mode == EXACT_COUNT and not one.admin_access for one in requests)
         return is_exact and not any(claim.reserving_group for claim in claims)
@@ -159,8 +178,18 @@ class Occupant:
         if self.hold is not None:
             return {**charge_of(self.pod, self.hold.of_node).amounts, DEVICES: count}
         if self.is_leaving:
-            count = sum(len(cluster.ledger.holders(device)) <= 1 for device in self.devices)
+            self._promised = self._promised_devices()
+            count -= self._promised
         return {**cluster.placements.charges_on(self.node)[self.pod.metadata.uid].amounts, DEVICES: count}
+
+    def _noted_claims(self) -> list[ResourceClaim]:
+        """Return its claims for an answer that is kept."""
+        before, self._read_claims = self._read_claims, self.claims
+        self.is_outdated |= before is not None and before != self._read_claims
+        return self._read_claims
+
+    def _promised_devices(self) -> int:
+        return sum([len(holders) > 1 for holders in map(self._cluster.ledger.holders, self.devices)])
 
 
 class Occupants:
@@ -179,6 +208,7 @@ class Occupants:
         """The time at which costs are reckoned."""
         self._tables: dict[Hashable, dict[str, Any]] = {}
         self._cost_tables: dict[Hashable, dict[str, Any]] = {}
+        self._bounds: dict[Hashable, NodeBounds[Any]] = {}
         self._overdue_at: dict[str, float] = {}
         """By node, when the next of its pods outlives its estimate."""
         self._changed_gangs: set[JobKey] = set()
@@ -186,7 +216,9 @@ class Occupants:
         self._stale: set[str] = set()
         self._touched_groups: set[JobKey] = set()
         cluster.placements.node_watchers.append(self._touch)
+        cluster.placements.pod_watchers.append(self._pod_changed)
         cluster.jobs.watchers.append(self._jobs_changed)
+        cluster.jobs.time_watchers.append(self._jobs_changed)
         cluster.jobs.group_watchers.append(self._group_touched)
 
     def refresh(self, now: float | None = None) -> None:
@@ -198,25 +230,28 @@ class Occupants:
         changed = self.cluster.changes.since(self._cursor)
         stale = {*self.on, *self.cluster.nodes} if changed is Everything.EVERYTHING else self._stale | changed
         self._cursor, self._stale = self.cluster.changes.end, set()
+        former: dict[str, Occupant] = {}
         for node in stale:
-            self._drop(node)
+            former |= self._drop(node)
         for node in stale:
             if node in self.cluster.nodes:
-                self._read(node)
+                self._read(node, former)
         while self._changed_gangs:
             leaves = self.groups.get(self._changed_gangs.pop(), {}).values()
-            nodes = {one.node for leaf in leaves for one in leaf} - stale
-            for table in self._cost_tables.values():
-                for node in nodes:
-                    table.pop(node, None)
+            for node in {one.node for leaf in leaves for one in leaf} - stale:
+                self._drop_costs(node)
 
     def table(self, key: Hashable) -> dict[str, Any]:
         """Return a cache by node name, from which a node's entry is dropped when the node changes."""
-        return _table(self._tables, key)
+        return _used(self._tables, key, dict)
 
     def cost_table(self, key: Hashable) -> dict[str, Any]:
         """Return a `table` for lower bounds of costs. An entry is also dropped whenever a cost on the node may fall."""
-        return _table(self._cost_tables, key)
+        return _used(self._cost_tables, key, dict)
+
+    def bounds(self, key: Hashable) -> NodeBounds[Any]:
+        """Return lower bounds of costs in their order. They are dropped like the entries of a `cost_table`."""
+        return _used(self._bounds, key, lambda: NodeBounds(self.on))
 
     def inseparable(self, job: Job) -> list[Occupant]:
         """Return the placed members of a gang that can lose none without all the others, else nothing."""
@@ -246,28 +281,45 @@ class Occupants:
             self._stale.add(node)
 
     def _jobs_changed(self, pods: Iterable[Pod]) -> None:
-        self._stale.update(one.node for one in self.of(pods))
+        for one in self.of(pods):
+            one.is_outdated = True
+            self._stale.add(one.node)
+
+    def _pod_changed(self, key: ObjectKey) -> None:
+        cluster = self.cluster
+        if not cluster.journal.is_open and (pod := cluster.pod(key)) and (one := self.by_uid.get(pod.metadata.uid)):
+            one.is_outdated = True
 
     def _group_touched(self, key: JobKey) -> None:
         if self.cluster.holds.has_for(key):
             self._touched_groups.add(key)
 
-    def _drop(self, node: str) -> None:
+    def _drop(self, node: str) -> dict[str, Occupant]:
+        """Forget the node; return its occupants by UID."""
         self.shared_pools.pop(node, None)
         self._overdue_at.pop(node, None)
         self._drop_entries(node)
-        for one in self.on.pop(node, ()):
-            del self.by_uid[one.pod.metadata.uid]
+        found = {one.pod.metadata.uid: one for one in self.on.pop(node, ())}
+        for uid, one in found.items():
+            del self.by_uid[uid]
             if one.is_placed_member:
                 self.groups[one.job.key][one.leaf].remove(one)
                 self._group_changed(one.job)
             self.standings[one.standing] -= 1
             if not self.standings[one.standing]:
                 del self.standings[one.standing]
+        return found
 
     def _drop_entries(self, node: str) -> None:
-        for table in (*self._tables.values(), *self._cost_tables.values()):
+        for table in self._tables.values():
             table.pop(node, None)
+        self._drop_costs(node)
+
+    def _drop_costs(self, node: str) -> None:
+        for table in self._cost_tables.values():
+            table.pop(node, None)
+        for bounds in self._bounds.values():
+            bounds.forget(node, is_there=node in self.cluster.nodes)
 
     def _group_changed(self, job: Job) -> None:
         """Forget an empty group, and what is cached about the only member of one, since `has_other_members` changes."""
@@ -281,9 +333,12 @@ class Occupants:
         elif size == 1:
             self._drop_entries(next(one.node for leaf in leaves for one in leaf))
 
-    def _read(self, node: str) -> None:
+    def _read(self, node: str, former: Mapping[str, Occupant]) -> None:
         cluster = self.cluster
-        found = self.on[node] = [Occupant(cluster, pod, node) for pod in cluster.placements.pods_on(node)]
+        found = self.on[node] = [
+            one if (one := former.get(pod.metadata.uid)) and one.stands_for(pod, node) else Occupant(cluster, pod, node)
+            for pod in cluster.placements.pods_on(node)
+        ]
         found += (
             Occupant(cluster, _as_pod(one, one.pod), node, one)
             for one in cluster.holds.on(node)
@@ -303,8 +358,9 @@ class Occupants:
             self.shared_pools[node] = shared
 
 
-def _table(tables: dict[Hashable, dict[str, Any]], key: Hashable) -> dict[str, Any]:
-    table = tables[key] = tables.pop(key, {})
+def _used(tables: dict[Hashable, Table], key: Hashable, new: Callable[[], Table]) -> Table:
+    """Return the table of the key, which is the last to be forgotten now."""
+    table = tables[key] = tables.pop(key) if key in tables else new()
     if len(tables) > KEPT_TABLES:
         del tables[next(iter(tables))]
     return table

@@ -33,6 +33,7 @@ class Protections:
         self._preemptor, self._rights, self._now = preemptor, rights, now
         self._reasons: dict[Occupant, str] = {}
         self._started: dict[JobKey, float] = {}
+        self._min_runtimes: dict[str, float] = {}
         self.retry_at = now + BIND_SECONDS if BEING_BOUND in rights.verdicts.values() else inf
 
     def unprotected(self, units: Sequence[Unit]) -> list[Unit]:
@@ -89,13 +90,13 @@ class Protections:
             pod = unit.occupants[0].pod
             end = seconds_of(pod.metadata.deletion_timestamp) or inf
             return f"terminating for too long ({pod.key})" if end + OVERDUE_SECONDS < self._now else ""
-        verdicts = (self._rights.verdicts[one.standing] for one in unit.occupants)
-        of_member = next((why for why in verdicts if isinstance(why, str)), "")
+        verdicts = self._rights.verdicts
+        of_members = [why for one in unit.occupants if isinstance(why := verdicts[one.standing], str)]
         if unit.job.key == self._preemptor.job.key:
             return "of the same job"
         if self._rights.reason == CONSOLIDATE and self._lasts(max(stays_until(one.pod) for one in unit.occupants)):
             return f"annotated with {DO_NOT_DISRUPT}"
-        of_job = of_member or self._min_runtime(unit) or self._pause(unit)
+        of_job = (of_members and of_members[0]) or self._min_runtime(unit) or self._pause(unit)
         return of_job or self._rights.protection(unit) or self._refusal(unit) or self._promise(unit)
 
     def _pause(self, unit: Unit) -> str:
@@ -120,8 +121,9 @@ class Protections:
         job, queues = unit.job, self._cluster.queues
         if not queues or unit.is_surplus or unit.tier.state is not OccupantState.RUNNING or self._preemptor.is_system:
             return ""
-        seconds = queues.min_runtime(self._preemptor.job.queue, job.queue)
-        if not seconds:
+        if job.queue not in self._min_runtimes:
+            self._min_runtimes[job.queue] = queues.min_runtime(self._preemptor.job.queue, job.queue)
+        if not (seconds := self._min_runtimes[job.queue]):
             return ""
         if job.key not in self._started:
             self._started[job.key] = self._cluster.jobs.started_at(job) or unit.occupants[0].started

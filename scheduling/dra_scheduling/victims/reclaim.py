@@ -1,6 +1,6 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from copy import copy
 
 from msgspec.structs import replace
@@ -32,7 +32,8 @@ class Reclaim(Rights):
     def __init__(self, occupants: Occupants, preemptor: Preemptor, released: Amounts = NO_AMOUNTS) -> None:
         cluster, job = occupants.cluster, preemptor.job
         table = cluster.shares.current()
-        demand = cluster.charges.demand(preemptor.minimum or preemptor.pods[: preemptor.count])
+        self._demanding = list(preemptor.minimum or preemptor.pods[: preemptor.count])
+        demand = cluster.charges.demand(self._demanding)
         queues = {one.queue for one in occupants.standings if one.state is not OccupantState.FOREIGN} - {job.queue}
         reclaimer = Reclaimer(
             queue=job.queue,
@@ -42,6 +43,8 @@ class Reclaim(Rights):
             returning=_being_moved(cluster),
         )
         self._table, self._reclaimer = table, reclaimer
+        self._protections: dict[Hashable, str] = {}
+        """By what a unit is charged, which most have in common."""
         # Most waiting jobs are above their own share, which takes no look at other queues.
         self._rights = ReclaimRights(table, reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
@@ -58,8 +61,12 @@ class Reclaim(Rights):
     def protection(self, unit: Unit) -> str:
         """Return why the unit's queue keeps it, even if all other consumers of its claims went with it."""
         pods = dict.fromkeys([*unit.occupants, *self._consumers(unit)])
-        refusal = self._take(self._rights.tally(), self._charge((unit,), list(pods)))
-        return "" if refusal is None else refusal.message
+        charge = self._charge((unit,), list(pods))
+        key = charge.queue, (*charge.amounts.items(),), (*charge.surplus.items(),)
+        if key not in self._protections:
+            refusal = self._take(self._rights.tally(), charge)
+            self._protections[key] = "" if refusal is None else refusal.message
+        return self._protections[key]
 
     def unjustified(self, units: Sequence[Unit]) -> Mapping[Unit, str]:
         """Return the units that would take too much from their queue. Only the largest may cross its share."""
@@ -67,10 +74,10 @@ class Reclaim(Rights):
 
     def for_placed(self, pods: Sequence[Pod]) -> "Reclaim":
         """Return the rights for what these pods demand: a placement may choose other members than the cheapest."""
-        demand = self._cluster.charges.demand(pods)
-        if demand == self._reclaimer.demand:
+        if pods == self._demanding or (demand := self._cluster.charges.demand(pods)) == self._reclaimer.demand:
             return self
         exact = copy(self)
+        exact._demanding = list(pods)  # noqa: SLF001 - its own copy
         exact._demand(demand)  # noqa: SLF001 - its own copy
         return exact
 
@@ -86,12 +93,15 @@ class Reclaim(Rights):
         self._demand(demand)
         self._ranks = {queue: self._queue_protection(queue, demand) for queue in self._ranks}
         payers = {queue: (queue,) for queue, protection in self._ranks.items() if not protection}
+        if len(payers) == 1:
+            self._ranks.update(dict.fromkeys(payers, 0))
+            return
         classes: dict[object, int] = {}
         for queue in in_victim_order(table, payers, lambda _: NO_AMOUNTS):
             self._ranks[queue] = classes.setdefault(_rank_class(table, queue), len(classes))
 
     def _demand(self, demand: Amounts) -> None:
-        self._reclaimer = replace(self._reclaimer, demand=demand)
+        self._reclaimer, self._protections = replace(self._reclaimer, demand=demand), {}
         self._rights = ReclaimRights(self._table, self._reclaimer, frozenset(self._ranks))
 
     def _take(self, tally: VictimTally, charge: VictimCharge) -> Refusal | None:
@@ -116,7 +126,8 @@ class Reclaim(Rights):
 
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
         charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
-        charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
+        if charges[1:]:
+            charges.sort(key=lambda pair: sorted(pair[0].amounts.items(), key=lambda item: item[0] in NODE_RESOURCES))
         return charges
 
     def _queue_rank(self, standing: Standing) -> int | str:
@@ -126,17 +137,16 @@ class Reclaim(Rights):
         """Return why not even the smallest victim may be taken from the queue."""
         # Devices first: the quota of cpu is mostly unlimited, and says nothing.
         names = sorted(demand, key=lambda name: (name in NODE_RESOURCES, name))
-        found = [self._rights.protection(VictimCharge(queue=queue, amounts={name: 1})) for name in names]
-        return found[0].message if found and found[0] and all(found) else ""
+        found = (self._rights.protection(VictimCharge(queue=queue, amounts={name: 1})) for name in names)
+        return first.message if (first := next(found, None)) and all(found) else ""
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         queue = units[0].job.queue
         amounts = self._freed(queue, pods)
-        if all(unit.is_surplus for unit in units):
+        whole = [unit for unit in units if not unit.is_surplus]
+        if not whole:
             return VictimCharge(queue=queue, amounts=amounts, surplus=amounts)
-        members = [
-            (one, unit.tier) for unit in units if not unit.is_surplus and unit.occupants[1:] for one in unit.occupants
-        ]
+        members = [(one, unit.tier) for unit in whole if unit.occupants[1:] for one in unit.occupants]
         if not members:
             return VictimCharge(queue=queue, amounts=amounts, surplus=NO_AMOUNTS)
         parts = units_of(self._occupants, members)
@@ -148,10 +158,10 @@ class Reclaim(Rights):
 
     def _consumers(self, unit: Unit) -> list[Occupant]:
         cluster, claims = self._cluster, [claim for one in unit.occupants for claim in one.claims]
-        uids = (user.uid for claim in claims for user in claim.status.reserved_for)
-        groups = {ObjectKey(one.key.namespace, one.reserving_group) for one in claims if one.reserving_group}
+        uids = [user.uid for claim in claims for user in claim.status.reserved_for]
         found = list(filter(None, map(self._occupants.by_uid.get, uids)))
-        if groups:
+        if cluster.claims.of_groups:
+            groups = {ObjectKey(one.key.namespace, one.reserving_group) for one in claims if one.reserving_group}
             members = sorted(key for one in groups for key in cluster.jobs.kubernetes.members_of(one))
             found += self._occupants.of(filter(None, map(cluster.pod, members)))
         return found

@@ -74,7 +74,7 @@ class Trials:
         """Return the job's placement on these nodes, empty if there is none. Nothing stays assumed."""
         self.placements += 1
         with self.undone():
-            return self._place(self._pods, nodes, self._share)
+            return self._place(self._pods, nodes, self._share, is_kept=False)
 
     def place_again(self, nodes: Collection[str], before: Iterable[Assignment]) -> tuple[Assignment, ...]:
         """Like `place`, but each member tries its earlier node first, and the clock does not count."""
@@ -147,9 +147,15 @@ class Trials:
         return outcome if isinstance(outcome, Assignment) else None
 
     def _place(
-        self, pods: Sequence[Pod], nodes: Collection[str] | None, budget: SearchBudget, hints: HintsOf = no_hints
+        self,
+        pods: Sequence[Pod],
+        nodes: Collection[str] | None,
+        budget: SearchBudget,
+        hints: HintsOf = no_hints,
+        *,
+        is_kept: bool = True,
     ) -> tuple[Assignment, ...]:
-        found = place_job(self._cluster, self._statement, pods, budget, nodes, hints)
+        found = place_job(self._cluster, self._statement, pods, budget, nodes, hints, is_kept=is_kept)
         self.steps += max(found.steps, PLACEMENT_STEPS * (len(found.assignments) or len(pods)))
         self.undecided += any(isinstance(one, OutOfBudget) for one in found.refusals)
         return found.assignments

@@ -64,10 +64,10 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
 
     def order(self, now: float) -> tuple[object, ...]:
         """Return a total order, the first victim first: by tier, loss, surplus, lone pods, the youngest, name."""
-        first = self.occupants[0]
+        first, pods = self.occupants[0], self.occupants
         return (
             self.tier,
-            loss_by((self,), now),
+            0 if self.tier == FREE else loss_of(pods, now) + (0 if self.is_surplus else stop_loss(pods, now)),
             not self.is_surplus,
             first.has_pod_group,
             first.job.key.kind == COMPOSITE_GROUP,
@@ -135,6 +135,9 @@ def _units_of_group(occupants: Occupants, candidates: Sequence[Occupant], tier: 
     leaves = occupants.groups[job.key]
     if job.disruption is DisruptionMode.SINGLE and tier.state is OccupantState.RUNNING:
         yield from _units_of_tree(job.root, leaves, set(candidates), tier)
+        return
+    if not occupants.has_other_members(candidates[0]):
+        yield Unit(tuple(candidates), tier)
         return
     youngest_first = _in_order(candidates)[::-1]
     surplus = dict.fromkeys(_surplus(occupants, youngest_first))

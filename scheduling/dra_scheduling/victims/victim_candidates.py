@@ -10,6 +10,7 @@ from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_
 from dra_scheduling.topology.domains import Domains
 from dra_scheduling.victims.bounds import DemandRooms, RoomBound
 from dra_scheduling.victims.least_costs import LeastCosts, least_of
+from dra_scheduling.victims.node_bounds import NodeBounds
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
@@ -71,19 +72,16 @@ class Candidates:
         """
         key, occupants = frozenset(self._tiers.items()), self._occupants
         rough: dict[str, Cost] = occupants.cost_table(key)
-        counted: dict[str, tuple[Cost | Refusal, float]] = {}
-        if not self._first_remote:
-            counted = occupants.cost_table((key, self._preemptor.demands))
-        heap: list[tuple[Cost, str]] = []
-        for node in occupants.on:
-            if node not in counted:
-                least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
-                heap.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
-            elif isinstance(known := counted[node][0], Cost):
-                heap.append((known, node))
-            else:
-                self.refused.append(((node,), known))
-        heapq.heapify(heap)
+        bounds: NodeBounds[Cost] = (
+            NodeBounds(occupants.on) if self._first_remote else occupants.bounds((key, self._preemptor.demands))
+        )
+        fresh = []
+        for node in bounds.missing:
+            least = rough.get(node) or rough.setdefault(node, self._costs.of_any(self._local((node,))))
+            fresh.append((least_of([least, *self._first_remote]) if self._first_remote else least, node))
+        bounds.fill(fresh)
+        heap, counted = bounds.order.copy(), bounds.counted
+        self.refused += bounds.refused.values()
         self.steps += len(heap) if self._first_remote else 0
         while heap:
             cost, node = heapq.heappop(heap)
@@ -91,7 +89,7 @@ class Candidates:
                 self.refused.append(((node,), refusal))
                 continue
             if node not in counted or counted[node][1] != occupants.now:
-                counted[node] = self._least_cost((node,)), occupants.now
+                bounds.count(node, self._least_cost((node,)), occupants.now)
             if not isinstance(found := counted[node][0], Cost):
                 self.refused.append(((node,), found))
             elif found == cost:

@@ -116,7 +116,8 @@ class LonePodTimer:
         self._started: float | None = None
 
     def before(self, cluster: Cluster, pod: Pod, _time: float, /) -> None:
-        self._started = None if cluster.jobs.job_of(pod).is_gang else time.process_time()
+        group = cluster.jobs.group_of(pod)
+        self._started = None if group is not None and group.is_gang else time.process_time()
 
     def after(self, outcome: Outcome) -> None:
         if self._started is not None:
