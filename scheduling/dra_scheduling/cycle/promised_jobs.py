@@ -19,6 +19,7 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.vain_evictions import VainEvictions
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
@@ -79,7 +80,9 @@ class PromisedJobs(LoopPart):
         """Follow victims, their claims and promised nodes."""
         self.observe(change.value, change.now)
         if change.is_removed:
-            self._vain.end_lost()
+            value = change.value
+            pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
+            self._vain.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Take over the moves and promises of an earlier leader."""

@@ -47,9 +47,10 @@ class VainEvictions:
         """Count the victims of the pod's promise, which has ended without giving it their place."""
         self._count(self._evicted(self._promised.pop(uid, ())))
 
-    def end_lost(self) -> None:
-        """End the promises that have gone with their pods or BindRequests."""
-        for uid in [uid for uid in self._promised if self._placements.promise_of(uid) is None]:
+    def end_lost(self, among: Iterable[str] | None = None) -> None:
+        """End the promises that have gone with their pods or BindRequests: all, or those of some pods by UID."""
+        uids = self._promised if among is None else among
+        for uid in [uid for uid in uids if self._placements.promise_of(uid) is None]:
             self.ended(uid)
 
     def evicting(self, uids: Iterable[str], now: float) -> None:
