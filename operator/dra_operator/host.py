@@ -41,6 +41,10 @@ class Host:
         """Run a thread beside the event loop."""
         thread.start()
 
+    def sleep_in_thread(self, seconds: float) -> None:
+        """Let the calling thread rest, whatever is put into its inbox."""
+        time.sleep(seconds)
+
     async def join_thread(self, thread: threading.Thread, seconds: float) -> None:
         """Wait for the end of a thread, so long at most."""
         if thread.is_alive():

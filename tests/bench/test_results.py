@@ -42,6 +42,7 @@ def measured(scheduler: str, pods_per_second: float) -> Binds:
         pods=2_000,
         pods_per_second=pods_per_second,
         cpu_ms_per_pod=4.0,
+        cpu_ms_until_bound=3.0,
         writes_per_pod=2.0,
         writes={},
         costs={"etcd": Cost(1.0, 50.0)},

@@ -2,6 +2,7 @@
 
 import asyncio
 import time
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 
@@ -18,8 +19,9 @@ from dra_controlplane.server import ControlPlane
 
 NODES = 500
 WITHIN_SECONDS = 600.0
-# Long enough for what a scheduler still has to tell about the last pods.
 SETTLE_SECONDS = 3.0
+IDLE_WRITES = 10
+"""Leases and the like, in so many seconds."""
 SERVERS = ("etcd", "kube-apiserver", "kube-controller-manager")
 PEER = "kube-scheduler"
 
@@ -50,6 +52,8 @@ class Binds(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     pods: int
     pods_per_second: float
     cpu_ms_per_pod: float
+    cpu_ms_until_bound: float
+    """The part that is spent before the last Binding."""
     writes_per_pod: float
     writes: dict[str, float]
     costs: dict[str, Cost]
@@ -155,9 +159,9 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
             await load.create(pods)
             ended = await bound.until(workload.pods, WITHIN_SECONDS)
             telling.cancel()
-        await asyncio.sleep(SETTLE_SECONDS)
+        until_bound = spent(before, costs(pids))
+        writes = await _all_writes(load) - writes_before
         own = spent(before, costs(pids))
-        writes = await load.writes() - writes_before
     writes["POST pods"] -= workload.pods
     say(f"{name}, {workload.kind}: {workload.pods} pods in {ended - started:.1f} s")
     return Binds(
@@ -166,10 +170,20 @@ async def _measure(plane: ControlPlane, workload: Workload, name: str, pids: Map
         pods=workload.pods,
         pods_per_second=workload.pods / (ended - started),
         cpu_ms_per_pod=sum(cost.cpu for cost in own.values()) / workload.pods * 1_000,
+        cpu_ms_until_bound=sum(cost.cpu for cost in until_bound.values()) / workload.pods * 1_000,
         writes_per_pod=writes.total() / workload.pods,
         writes={name: count / workload.pods for name, count in sorted(writes.items()) if count > 0},
         costs=own,
     )
+
+
+async def _all_writes(load: Load) -> Counter[str]:
+    """Return the writes once nothing is left to tell about the pods, such as Events and the phase `Succeeded`."""
+    before, writes = Counter[str](), await load.writes()
+    while (writes - before).total() > IDLE_WRITES:
+        await asyncio.sleep(SETTLE_SECONDS)
+        before, writes = writes, await load.writes()
+    return writes
 
 
 async def _tell(what: str, bound: Seen, pods: int, say: Say) -> None:
@@ -188,6 +202,7 @@ def table(results: Sequence[Binds]) -> Table:
         "ratio",
         "writes a pod",
         "CPU ms a pod",
+        "of these before the last Binding",
         "by process (CPU s, peak MiB)",
     )
     return Table(columns, tuple(_row(one, peers.get(one.kind)) for one in results))
@@ -202,5 +217,6 @@ def _row(one: Binds, peer: float | None) -> tuple[str, ...]:
         f"{one.pods_per_second / peer:.2f}" if peer else "",
         f"{one.writes_per_pod:.2f}",
         f"{one.cpu_ms_per_pod:.1f}",
+        f"{one.cpu_ms_until_bound:.1f}",
         processes,
     )

@@ -35,7 +35,7 @@ class Repaired(Reclaimed, frozen=True):
     """Seconds from the creation of each replacement to its Binding."""
 
 
-def measure_gangs(say: Say, rows: Sequence[str] = ("gangs-extended",), size: int = GANG_NODES) -> list[binds.Binds]:
+def measure_gangs(say: Say, rows: Sequence[str] = tuple(GANG_ROWS), size: int = GANG_NODES) -> list[binds.Binds]:
     """Measure one Job of 8 pods for each of `size` nodes, with kube-scheduler and with the operator."""
     kinds = [kind for name, kind in GANG_ROWS.items() if is_chosen(name, rows)]
     workloads = [binds.Workload(kind, size * world.DEVICES, size, gang=world.DEVICES) for kind in kinds]

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 import msgspec
 
 from dra_operator.host import HOST, monotonic
+from dra_operator.pacing import TokenBucket
 from dra_operator.roles.scheduler.cycle_reporter import measure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DecideDuration, Event, ObjectChanged, ObjectRemoved
@@ -20,6 +21,8 @@ SWITCH_INTERVAL = 0.0005
 IDLE_SECONDS = 60.0
 LONG_SECONDS = 0.1
 """Of calls of `decide` that take longer the loop is told."""
+TURNS_PER_SECOND, TURNS_AT_ONCE = 40.0, 20.0
+"""In a stream of events the thread lets some gather: waking up costs more than taking one in."""
 BATCH = 5_000
 STEPS = 50_000
 """After so many search steps, half a second or so, events are taken in."""
@@ -70,9 +73,11 @@ class SchedulingThread(threading.Thread):
     def run(self) -> None:
         """Observe and decide in turn, so that no decision is made on old events."""
         HOST.set(self._host)
+        turns = TokenBucket(rate=TURNS_PER_SECOND, burst=TURNS_AT_ONCE, clock=monotonic)
         try:
             while self.turn(self.patience()):
-                pass
+                while not self._scheduler.is_busy and not turns.take():
+                    self._host.sleep_in_thread(turns.wait())
         except BaseException as error:
             self._calls.failed(error)
             raise
