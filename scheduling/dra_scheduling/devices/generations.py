@@ -149,7 +149,7 @@ class Generation:
         homes = self.homes.get(name)
         if not homes:
             return None
-        return homes[0].charges and homes[0].charges[number_of(homes[0], name)]
+        return homes[0].charges[number_of(homes[0], name)] if homes[0].charges else ()
 
     def drawing_from(self, counter_set: str) -> Sequence[str]:
         """Return the names of the devices that draw from the counter set."""

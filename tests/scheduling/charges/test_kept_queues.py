@@ -89,3 +89,17 @@ def test_a_pending_pod_cannot_choose_its_queue_by_the_annotation():
     pod = made("Pod", "ReplicaSet", annotations={KEPT_QUEUE: "b"})
 
     assert [one.queue for one in started(DEPLOYMENT, REPLICA_SET, pod).decide(1).assignments] == ["a"]
+
+
+def test_the_job_of_a_lone_pod_is_derived_once_and_follows_its_owner():
+    pending = made("Pod", "Widget")
+    scheduler = started(pending)
+    job_of = scheduler.cluster.jobs.job_of
+    assert job_of(pending) is job_of(pending)
+
+    of_deployment = made("Pod", "ReplicaSet")
+    for value in (of_deployment, REPLICA_SET, made("Deployment")):
+        scheduler.observe(ObjectChanged(value), 1)
+    assert job_of(of_deployment).queue == "default-queue"
+    scheduler.observe(EDITS["relabelled"], 2)
+    assert scheduler.cluster.jobs.queue_to_keep(of_deployment) == "b"

@@ -121,3 +121,9 @@ def test_nodes_that_serve_another_alternative_have_verdicts_of_their_own() -> No
     assert isinstance(best, Fit)
     assert isinstance(other, Fit)
     assert best.score < other.score
+
+
+def test_the_next_pod_of_a_class_does_not_score_a_node_that_looks_like_an_earlier_one() -> None:
+    world = cluster([({}, None, {}, 2, None)] * 2)
+    first, same = (evaluator(world, PODS[2]).evaluate(name) for name in world.nodes)
+    assert first is same

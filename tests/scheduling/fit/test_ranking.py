@@ -1,3 +1,7 @@
+from random import Random
+
+import pytest
+
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.fit.ranking import Fit, Ranking, Refused, Unknown, Verdict
 from dra_scheduling.state.change_log import ChangeLog, LogMark
@@ -166,3 +170,31 @@ def test_nodes_come_in_order_and_those_that_lost_a_shared_device_in_between_not_
     nodes.verdicts |= {"n1": refused(), "n2": Fit((4,))}
     nodes.changes.shared_takes += 1
     assert list(nodes.ranking.in_order(nodes.changes, nodes.evaluate)) == ["n3", "n2"]
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_the_summary_after_changes_and_trials_is_that_of_a_fresh_ranking(seed: int) -> None:
+    dice, late = Random(seed), Unknown(refused("late").refusal)
+    said = (refused(), refused("tainted", ClusterEvent.CLASSES), refused("small"), late, Fit((1,)), None)
+    nodes = Nodes(**{f"n{number}": dice.choice(said) for number in range(8)})
+    journal = nodes.changes.journal
+
+    def change_and_compare(changes: int) -> None:
+        for name in dice.sample(sorted(nodes.verdicts), changes):
+            nodes.set(name, dice.choice(said))
+            nodes.best()
+        fresh = Nodes(**nodes.verdicts)
+        assert (nodes.best(), nodes.ranking.summary()) == (fresh.best(), fresh.ranking.summary())
+
+    for _ in range(20):
+        change_and_compare(dice.choice((1, 2, 8)))
+        before, mark = dict(nodes.verdicts), nodes.changes.mark()
+        journal.open()
+        nodes.changes.begin()
+        change_and_compare(1)
+        journal.rollback(0)
+        nodes.changes.rewind(mark)
+        nodes.changes.finish()
+        journal.close()
+        nodes.verdicts = before
+        change_and_compare(0)

@@ -16,6 +16,7 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.wire import KubernetesObject
 
 T = TypeVar("T")
@@ -44,6 +45,10 @@ def random_world(random: Random) -> Json:
     }
 
 
+def read_of(one: Occupant) -> tuple[object, ...]:
+    return one.pod, one.standing, one.job, one.leaf, one.has_pod_group, one.devices, one.gain, one.works_since
+
+
 class History:
     """Plays users, the binder and kubelet."""
 
@@ -53,6 +58,7 @@ class History:
         self.coming = [one for one in objects if isinstance(one, Pod)]
         self.absent: list[KubernetesObject] = []
         self.world = VictimWorld([one for one in objects if not isinstance(one, Pod)])
+        self.occupants = Occupants(self.world.scheduler.cluster)
 
     def all_of(self, kind: type[T]) -> list[T]:
         return [one for one in self.world.objects.values() if isinstance(one, kind)]
@@ -113,9 +119,14 @@ class History:
         objects, now = list(self.world.objects.values()), self.world.now
         self.world = VictimWorld(self.random.sample(objects, len(objects)))
         self.world.now = now
+        self.occupants = Occupants(self.world.scheduler.cluster)
 
     def check(self) -> None:
         assert_charges(self.world.scheduler.cluster)
+        self.occupants.refresh(self.world.now)
+        for kept in (one for one in self.occupants.by_uid.values() if one.hold is None):
+            fresh = Occupant(self.occupants.cluster, self.occupants.cluster.pod(kept.pod.key), kept.node)
+            assert read_of(kept) == read_of(fresh)
         allocations = filter(None, (one.status.allocation for one in self.all_of(ResourceClaim)))
         devices = [(one.pool, one.device) for allocation in allocations for one in allocation.devices.results]
         assert len(devices) == len(set(devices))
