@@ -13,6 +13,10 @@ import uuid
 from contextvars import ContextVar
 from typing import Any
 
+COLLECTION_SECONDS = 60.0
+COLLECTION_PART = 0.002
+"""A collection stops every thread, so collections take this part of the time at most."""
+
 
 class Host:
     """The real machine."""
@@ -58,6 +62,15 @@ class Host:
         """Take what was listed out of the garbage collector's sight: it stays, and looking at all of it takes long."""
         gc.collect(generation=1)
         gc.freeze()
+
+    async def collect_garbage(self) -> None:
+        """Free old cycles now and then, until cancelled. By its thresholds the collector would wait for gigabytes."""
+        seconds = 0.0
+        while True:
+            await asyncio.sleep(max(COLLECTION_SECONDS, seconds / COLLECTION_PART))
+            started = self.cpu_seconds()
+            gc.collect()
+            seconds = self.cpu_seconds() - started
 
 
 HOST: ContextVar[Host] = ContextVar("host", default=Host())  # noqa: B039  it has no state

@@ -354,6 +354,7 @@ class Runtime:
         started = self._clock()
         await self._synced.wait()
         HOST.get().settle_memory()
+        self._spawn(HOST.get().collect_garbage())
         _log.info("every kind is listed", seconds=round(self._clock() - started, 2))
         # Connections of their own: behind a burst of binds a renewal would come too late.
         self._lease_api = HttpApi(self._transport or self.access)

@@ -11,6 +11,7 @@ from typing import Any, cast
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster.statement import StatementDecisions
+from dra_scheduling.cycle.cache_expiry import CacheExpiry
 from dra_scheduling.cycle.decided_evictions import DecidedEvictions
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
 from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
@@ -163,6 +164,7 @@ class Scheduler:
             self._leaders,
             reservations,
             self._holds,
+            CacheExpiry(self.cluster, self._pods.queue, settings.cache_seconds) if settings.cache_seconds else None,
             MixLearning(self.cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
         )
 

@@ -77,6 +77,8 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     plan: PlanSettings | None = None
     disruption_seconds: float | None = None
     eviction: EvictionSettings = DEFAULT_EVICTION
+    cache_seconds: float = 0.0
+    """If positive, what nodes have said to pods is forgotten once no such pod has come for one or two such periods."""
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""

@@ -61,7 +61,9 @@ class StaleGangs(LoopPart):
         self._reached |= dict.fromkeys(state.completing, ReachedMinimums({"": 0}, ("",))) | dict(state.reached)
         self._is_leading = state.is_leading
         self._next = min(self._due.values(), default=math.inf)
+        self._touched_groups: set[JobKey] = set()
         cluster.jobs.watchers.append(self.touch)
+        cluster.jobs.group_watchers.append(self._touched_groups.add)
 
     @property
     def state(self) -> StaleState:
@@ -93,9 +95,14 @@ class StaleGangs(LoopPart):
             self.touch((change.value,))
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
-        """Note a pod that is new or different."""
+        """Note a pod that is new or different, and forget a gang whose group has gone before its last pod."""
         if not change.is_removed and isinstance(change.value, Pod):
             self.touch((change.value,))
+        jobs = self._cluster.jobs
+        while self._touched_groups:
+            key = self._touched_groups.pop()
+            if key in self._reached and key not in self._due and jobs.get(key) is None and not jobs.size(Job(key=key)):
+                del self._reached[key]
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Take over when the leadership changes."""

@@ -31,6 +31,8 @@ BLOCKING_EFFECTS = frozenset({"NoSchedule", "NoExecute"})
 """A device with such a taint is for those who tolerate it; other effects, unknown ones too, mean nothing here."""
 NOTHING_KNOWN = (0, 0, 0)
 MAX_KEPT_ANSWERS = 256
+FEW_ANSWERS = 8
+"""So many are not worth forgetting."""
 """Answers are kept for this many programs a slice. Users write selectors, so their number has no bound of its own."""
 
 
@@ -251,6 +253,11 @@ class IndexedSlice:
         # One assignment: searches that run side by side may evaluate the same device, but none loses an answer.
         self._answers[program] = (known, selected, failed)
         return selected, failed
+
+    def forget_answers(self) -> None:
+        """Forget what programs have said, unless that is little."""
+        if len(self._answers) > FEW_ANSWERS:
+            self._answers.clear()
 
     def views(self) -> Views:
         """Return the devices to put several programs to, one after the other."""

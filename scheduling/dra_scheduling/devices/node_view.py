@@ -17,6 +17,7 @@ from dra_scheduling.devices.consumable_capacity import Amounts, room_left
 from dra_scheduling.devices.device_sizes import Sizes, portions_of, sizes_of, too_small, whole_rooms
 from dra_scheduling.devices.free_devices import NO_PROFILE, AvailabilitySignature, FreeDevices, Spending
 from dra_scheduling.devices.indexed_slice import (
+    FEW_ANSWERS,
     MAX_KEPT_ANSWERS,
     DevicePlacement,
     SliceOnNode,
@@ -312,6 +313,12 @@ class PoolOnNode(OldNodePool):
     def _place(self, number: int) -> tuple[SliceOnNode, int]:
         slice_view = self.slice_views[bisect_right(self._offsets, number) - 1]
         return slice_view, number - slice_view.offset
+
+    def forget_answers(self) -> None:
+        """Forget what wishes mean of the devices, unless that is little."""
+        if len(self._verdicts) > FEW_ANSWERS:
+            for kept in (self._verdicts, self._selected, self._contents, self._likenesses):
+                kept.clear()
 
     def _select(self, selection: Selection) -> tuple[int, int]:
         found = self._selected.get(selection)

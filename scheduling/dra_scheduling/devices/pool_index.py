@@ -169,6 +169,14 @@ class PoolIndex:
         self._on_node.pop(name, None)
         self._layouts.pop(name, None)
 
+    def forget_answers(self) -> None:
+        """Forget what selectors have said of devices, where many have."""
+        for indexed_slice in self._slices.values():
+            indexed_slice.forget_answers()
+        for views in self._on_node.values():
+            for view in views:
+                view.forget_answers()
+
     def reach_of(self, key: PoolKey) -> Reach:
         """Return the nodes that may reach devices of the pool."""
         pool = self._pools.get(key)

@@ -102,6 +102,7 @@ class PodClass:
         "room_checks",
         "room_verdicts",
         "storage_fit",
+        "used_in",
     )
 
     def __init__(
@@ -145,6 +146,8 @@ class PodClass:
         self.by_kinds = kind_scores(pod, rulebook, (*checked, *scores))
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
+        self.used_in = 0
+        """The period of its cache in which it was last asked for."""
         self.local: PodClass | None = None
         """The class without the rules across nodes; None if that is this one."""
 
@@ -204,6 +207,7 @@ class PodClassCache:
         "_domain_rules",
         "_kept_verdicts",
         "_local_rules",
+        "_period",
         "_pod_classes",
         "_queries",
         "_revision",
@@ -224,7 +228,7 @@ class PodClassCache:
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
         self._kept_verdicts = kept_verdicts
-        self._unweighed = 0
+        self._unweighed = self._period = 0
         self._pod_classes: OrderedDict[tuple[bytes, ...], PodClass] = OrderedDict()
         self._queries = Queries()
         self._revision = -1
@@ -249,6 +253,18 @@ class PodClassCache:
             self._variants_weight += variant.weight
         return variant
 
+    def end_period(self, waiting: int) -> bool:
+        """Forget the classes that nobody has asked for since the last call; return whether there were any.
+
+        One stays for each of so many waiting pods, whose next turn may be far off.
+        """
+        known, before = self._pod_classes, len(self._pod_classes)
+        while len(known) > KEPT_CLASSES + waiting and next(iter(known.values())).used_in < self._period:
+            known.popitem(last=False)
+        self._period += 1
+        self._forget_variants()
+        return len(known) < before
+
     def _forget_variants(self) -> None:
         """Drop the classes with rules across nodes. They hold no answers, but keep their local classes in memory."""
         self._variants.clear()
@@ -264,6 +280,7 @@ class PodClassCache:
         pod_class = self._pod_classes.get(key)
         if pod_class is not None:
             self._pod_classes.move_to_end(key)
+            pod_class.used_in = self._period
             return pod_class
         parsed: list[ParsedClaim] = []
         for item in resolved.unallocated:
@@ -275,7 +292,7 @@ class PodClassCache:
         # A refused class is prepared again each time: what the rule waits for may have arrived.
         # One for a few nodes is cheap to evaluate, and there may be as many of them as there are nodes.
         if pod_class.refusal is None and pod_class.only_nodes is None:
-            self._pod_classes[key] = pod_class
+            self._pod_classes[key], pod_class.used_in = pod_class, self._period
             self._make_room()
         return pod_class
 

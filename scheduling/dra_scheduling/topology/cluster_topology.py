@@ -22,6 +22,7 @@ from dra_scheduling.topology.pod_terms import NO_TERMS, AffinityTerm, PodTerms, 
 from dra_scheduling.topology.queueing_hints import PendingTerms, QueueingHints
 
 KEPT_COUNTS = 1_024
+FEW_COUNTS = 64
 ONE_LAYER, BOTH_LAYERS = (Layer.WITHOUT_NOMINATED,), tuple(Layer)
 
 
@@ -77,6 +78,11 @@ class ClusterTopology:
         self._counts.move_to_end((query, layer))
         counts.renew()
         return counts
+
+    def forget_counts(self) -> None:
+        """Drop the counts of selectors, but for the few that were used last."""
+        while len(self._counts) > FEW_COUNTS:
+            self._drop(*next(iter(self._counts)))
 
     def place(self, key: ObjectKey, placed: PlacedPod | None) -> None:
         """Count the pod on this node, or nowhere."""

@@ -17,6 +17,7 @@ from dra_bench import (
     against,
     binds,
     candidates,
+    churn,
     closeness,
     decisions,
     disruption,
@@ -71,6 +72,8 @@ SECTIONS: Mapping[str, Section] = {
     "start-up": Section(startup.measure, startup.table, ("size",)),
     "full-size": Section(full_size.measure, full_size.table, ("size",)),
     "shards": Section(shard_costs.measure, shard_costs.table, ("size",)),
+    "churn": Section(churn.measure_real, churn.table, ("size", "minutes")),
+    "churn-virtual": Section(churn.measure_virtual, churn.table, ("size", "minutes")),
     "searches": Section(searches.measure, searches.table),
     "one-pod": Section(sweeps.measure, sweeps.table),
     "memory": Section(memory.measure, memory.table),
@@ -152,6 +155,7 @@ def _arguments() -> argparse.Namespace:
     parser.add_argument(
         "--nodes", dest="size", type=int, help="scale to this many nodes (or queues), in the sections that can"
     )
+    parser.add_argument("--minutes", type=int, help="how long the churn lasts; 60 by default")
     parser.add_argument("--traces", type=Path, metavar="FOLDER", help="the public traces, for quality")
     parser.add_argument("--against", metavar="COMMIT", help="measure this commit and the tree in turn, and compare")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")

@@ -27,6 +27,11 @@ def cost(pid: int) -> Cost:
     return Cost(cpu, int(peak.split()[1]) / 1024)
 
 
+def resident_mib(pid: int) -> float:
+    """Return the memory that a process has at this moment."""
+    return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
 def costs(pids: Mapping[str, int]) -> dict[str, Cost]:
     """Return the costs of several processes by name."""
     return {name: cost(pid) for name, pid in pids.items()}

@@ -29,16 +29,18 @@ VARIABLES = 10
 def supply() -> Iterator[Json]:
     """Yield what is there before the team's first workload."""
     yield manifests.namespace(NAME)
-    gpus = {"quota": len(NODES) * world.DEVICES, "limit": -1, "overQuotaWeight": 1}
-    rest = {**gpus, "quota": -1}
-    spec = {"resources": {"gpu": gpus, "cpu": rest, "memory": rest}}
-    yield {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": NAME}, "spec": spec}
+    yield queue(NAME, len(NODES) * world.DEVICES)
     yield {**world.claim_template(), "metadata": {"name": world.TEMPLATE, "namespace": NAME}}
     for number, name in enumerate(NODES):
         yield _node(number, name)
-        devices = [world.device(name, index) for index in range(world.DEVICES)]
-        pool = manifests.pool(name)
-        yield manifests.resource_slice(f"{name}-gpus", driver=world.DRIVER, pool=pool, devices=devices, nodeName=name)
+        yield world.slice_of(name)
+
+
+def queue(name: str, quota: int) -> Json:
+    """Return a Queue with a quota of GPUs, and no limits."""
+    gpus = {"quota": quota, "limit": -1, "overQuotaWeight": 1}
+    spec = {"resources": {"gpu": gpus, "cpu": {**gpus, "quota": -1}, "memory": {**gpus, "quota": -1}}}
+    return {"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": {"name": name}, "spec": spec}
 
 
 def daemon_sets() -> Iterator[Json]:

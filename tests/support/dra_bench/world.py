@@ -41,7 +41,10 @@ def node(number: int) -> Json:
 
 
 def resource_slice(number: int) -> Json:
-    name = node_name(number)
+    return slice_of(node_name(number))
+
+
+def slice_of(name: str) -> Json:
     devices = [device(name, index) for index in range(DEVICES)]
     return manifests.resource_slice(
         f"{name}-gpus", driver=DRIVER, pool=manifests.pool(name), devices=devices, nodeName=name

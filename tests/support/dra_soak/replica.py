@@ -210,6 +210,9 @@ class _Life(Host):
     def settle_memory(self) -> None:
         """What is frozen is never freed, and here processes come and go."""
 
+    async def collect_garbage(self) -> None:
+        """The garbage collector belongs to the test."""
+
     def terminate(self) -> None:
         self._stop.set()
         self._world.call_later(GRACE_SECONDS, self.loop.end)

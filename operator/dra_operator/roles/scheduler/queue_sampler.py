@@ -2,12 +2,13 @@
 
 import math
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from itertools import islice
 
 import msgspec
 
 from dra_operator.logs import log
-from dra_operator.metrics import QUEUE_CHARGED, QUEUE_FAIR_SHARE, QUEUE_QUOTA, QUEUE_REQUESTED
+from dra_operator.metrics import JOB_WAIT_SECONDS, QUEUE_CHARGED, QUEUE_FAIR_SHARE, QUEUE_QUOTA, QUEUE_REQUESTED
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.charges.capacity import ResourceView
 from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_in
@@ -111,6 +112,9 @@ def _measure(name: str, old: QueueFigures | None, new: QueueFigures | None) -> N
     for resource in old.allocated if old else ():
         for gauge in () if new and resource in new.allocated else GAUGES:
             gauge.remove(name, resource)
+    if new is None:
+        with suppress(KeyError):
+            JOB_WAIT_SECONDS.remove(name)
     if new and new != old:
         for gauge, amounts in zip(GAUGES, (new.deserved, new.fair_share, new.allocated, new.requested), strict=True):
             for resource, amount in amounts.items():

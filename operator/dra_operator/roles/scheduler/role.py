@@ -65,6 +65,7 @@ from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import KubernetesObject
 
+CACHE_SECONDS = 120.0
 WRITERS = 16
 NODE_CLAIM_WRITERS = 8
 UNWRITTEN = "BindRequestNotWritten"
@@ -368,6 +369,7 @@ def _loop_settings(
         cooldown_seconds=settings.cooldown_seconds,
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
+        cache_seconds=CACHE_SECONDS,
         profile=settings.scoring,
         close_attributes=close_attributes_named(settings.close_attributes),
         # Without the CRD nobody could create the groups that pods would wait for.
