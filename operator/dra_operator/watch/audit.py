@@ -24,7 +24,7 @@ from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Clock, Watches
 from dra_scheduling.basics.times import doubling_pause
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.wire import key_of
+from dra_scheduling.wire import KubernetesObject, key_of
 
 PERIOD_SECONDS = 600.0
 QUIET_SECONDS = 60.0
@@ -142,14 +142,22 @@ class Audit:
 
     async def _differences(self, resource: Resource) -> dict[ObjectKey, tuple[Identity | None, Identity | None]]:
         """Return what the server and the cache say where they do not say the same."""
-        listed = {
-            key: identity async for key, identity in self._names(resource) if not self._intake.is_unusable(identity.uid)
-        }
-        cached = {
-            key_of(value): Identity(value.metadata.uid, version(value)) for value in self._cache.values(resource.kind)
-        }
-        keys = listed.keys() | cached.keys()
-        return {key: (listed.get(key), cached.get(key)) for key in keys if listed.get(key) != cached.get(key)}
+        # Page by page: two tables of all pods would hold up the event loop, and add a tenth to the memory.
+        found: dict[ObjectKey, tuple[Identity | None, Identity | None]] = {}
+        compared: set[str] = set()
+        async for key, listed in self._names(resource):
+            if self._intake.is_unusable(listed.uid):
+                continue
+            value = self._cache.get(resource.kind, key)
+            cached = None if value is None else _identity(value)
+            if cached is not None:
+                compared.add(cached.uid)
+            if cached != listed:
+                found[key] = listed, cached
+        for value in self._cache.values(resource.kind):
+            if value.metadata.uid not in compared:
+                found.setdefault(key_of(value), (None, _identity(value)))
+        return found
 
     async def _names(self, resource: Resource) -> AsyncIterator[tuple[ObjectKey, Identity]]:
         async for item in list_metadata(self._api, resource, labels=self._watches[resource.kind].selector):
@@ -161,6 +169,10 @@ class Audit:
             self._intake.correct(resource.kind, key, await self._api.request("GET", resource.object_path(key)))
         except MissingError:
             self._intake.correct(resource.kind, key, None)
+
+
+def _identity(value: KubernetesObject) -> Identity:
+    return Identity(value.metadata.uid, version(value))
 
 
 def _key(item: Json) -> ObjectKey:
