@@ -15,6 +15,8 @@ NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
 BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "skew": 1}
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
+FIRST_SHARDED = 1_000_000
+"""From this seed on, the cluster has two shards."""
 
 
 class Blow(NamedTuple):
@@ -51,6 +53,10 @@ class SoakPlan(NamedTuple):
     machines: int = 0
     """The limit of the NodePool; without machines there is none."""
     settings: tuple[tuple[str, str], ...] = ()
+
+    @property
+    def is_sharded(self) -> bool:
+        return self.seed >= FIRST_SHARDED
 
 
 def soak_plan(seed: int) -> SoakPlan:

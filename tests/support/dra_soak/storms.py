@@ -7,12 +7,17 @@ from random import Random
 from dra_histories.checker import events as ev
 from dra_histories.manifests import FAULT
 from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.division import SHARDS
 from dra_soak.network import NO_FAULTS, FaultRates, Network
 from dra_soak.plans import Blow, SoakPlan, Storm
 from dra_soak.replica import GRACE_SECONDS, Replica
 from dra_soak.world import SoakWorld
 
 ENVIRONMENT = {"DRA_FAULT_TAINTS": FAULT, "DRA_REGISTRATION_TIMEOUT_SECONDS": "120"}
+SHARDED = {
+    **{f"{shard}-{name}": {"DRA_ROLES": "scheduler", "DRA_SHARD": shard} for shard in SHARDS for name in "ab"},
+    **{name: {"DRA_ROLES": "binder,nodeclaims,podgroups,kwok"} for name in "ab"},
+}
 AIMING_SECONDS = 30.0
 """If the write that a blow waits for has not come by then, it hits any replica."""
 
@@ -20,7 +25,9 @@ AIMING_SECONDS = 30.0
 class Storms:
     def __init__(self, world: SoakWorld, network: Network, plan: SoakPlan, checker: SoakChecker) -> None:
         self._world, self._checker, self._dice = world, checker, Random(f"storms {plan.seed}")
-        self.replicas = [Replica(network, name, self._dice, ENVIRONMENT | dict(plan.settings)) for name in ("a", "b")]
+        processes = SHARDED if plan.is_sharded else {"a": {}, "b": {}}
+        settings = ENVIRONMENT | dict(plan.settings)
+        self.replicas = [Replica(network, name, self._dice, settings | own) for name, own in processes.items()]
         self.ends_at = max((one.time + AIMING_SECONDS for one in plan.blows), default=0.0)
         """When the last fault is over, as far as that is known yet."""
         self._aimed: dict[Blow, int] = {}

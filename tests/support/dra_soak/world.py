@@ -34,6 +34,8 @@ class SoakWorld:
         """Those that have not finished."""
         self.racks: dict[str, str] = {}
         self.evicted: Callable[[dict], ev.Evicted] = lambda raw: ev.Evicted(raw["metadata"]["name"], "")
+        self.labelled: Callable[[dict], dict] = lambda raw: raw
+        """Returns an object with the label of its shard."""
         self._uids: dict[LivePod, str] = {}
         self._saved: dict[tuple[str, str, str], dict] = {}
         self._nodes: dict[str, ev.NodeSet] = {}
@@ -68,7 +70,7 @@ class SoakWorld:
         self._saved[key] = raw
         # The Eviction API writes the status of a budget, too.
         if stored is None or raw != before or raw["kind"] == "PodDisruptionBudget":
-            return self.stored.put(raw)
+            return self.stored.put(self.labelled(raw))
         return stored
 
     def drop(self, raw: dict) -> None:
@@ -110,7 +112,7 @@ class SoakWorld:
             entry = {"name": "link", "resourceClaimName": claim["metadata"]["name"]}
             raw["spec"]["resourceClaims"] = [*raw["spec"].get("resourceClaims", ()), entry]
         self.note(pod.made)
-        created = self.stored.create(raw)
+        created = self.stored.create(self.labelled(raw))
         self.pods[pod.made.pod], self._uids[pod] = pod, created["metadata"]["uid"]
         return created
 
