@@ -47,6 +47,7 @@ nav:
       - operate/tenants.md
       - operate/sole-scheduler.md
       - operate/shards.md
+      - operate/overload.md
       - operate/troubleshooting.md
   - Reference:
       - reference/cli.md

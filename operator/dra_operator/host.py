@@ -10,8 +10,13 @@ import queue
 import threading
 import time
 import uuid
+from collections.abc import Callable
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, TypeVar
+
+from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
+
+T = TypeVar("T")
 
 COLLECTION_SECONDS = 60.0
 COLLECTION_PART = 0.002
@@ -32,6 +37,18 @@ class Host:
     def cpu_seconds(self) -> float:
         """Return the CPU time of the calling thread."""
         return time.thread_time()
+
+    def deadline(self, seconds: float) -> Callable[[], bool]:
+        """Return a function that says whether the calling thread has worked for so long; waiting does not count."""
+        end, began = self.monotonic() + seconds, self.cpu_seconds()
+        # The first clock is cheaper to read. In a copy of the process, the second one starts again.
+        return lambda: self.monotonic() >= end and not began <= self.cpu_seconds() < began + seconds
+
+    def run_on_copy(self, work: Callable[[], T], done: Callable[[T | None], None]) -> Callable[[], None]:
+        """Start the work on a snapshot of the process, and return what kills it. Raises `OSError` if it cannot."""
+        if not has_memory_for_copy():
+            raise OSError("the memory limit is less than twice the memory in use")
+        return ProcessCopy(work, done).kill
 
     def new_id(self) -> str:
         """Return 32 hexadecimal digits that nobody else has."""

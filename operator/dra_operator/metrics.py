@@ -47,6 +47,11 @@ def _histogram(name: str, text: str, buckets: Sequence[float], *labels: str) -> 
 BUILD_INFO = _gauge("build_info", "Always 1; the labels name the release.", "version", "python_version")
 BUILD_INFO.labels(__version__, platform.python_version()).set(1)
 LEADING = _gauge("leading", "1 while this replica is the active one of the role.", "role")
+BACKGROUND_SEARCHES = _counter(
+    "background_searches",
+    "Long searches that left the scheduling thread: finished, failed, or refused a process.",
+    "result",
+)
 CYCLE_SECONDS = _histogram(
     "cycle_seconds", "Duration of a scheduling cycle.", (0.001, 0.003, 0.01, 0.03, 0.1, 0.3, 1, 3, 10)
 )

@@ -175,6 +175,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     cycle_pods: Annotated[
         int, _whole("Decide at most this many pods before new watch events are observed.", 1, 10_000)
     ] = 100
+    background_searches: Annotated[
+        bool, _meta("Run long searches in a forked copy of the process, so that other pods do not wait for them.")
+    ] = True
     cooldown_seconds: Annotated[
         float,
         _seconds(

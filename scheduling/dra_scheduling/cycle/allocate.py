@@ -9,8 +9,8 @@ from dra_scheduling.allocation.search_budget import SearchBudget, within
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod, no_hints, waiting
-from dra_scheduling.cycle.allocate_gang import allocate_gang
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, no_hints, waiting
+from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch, allocate_gang
 from dra_scheduling.cycle.job_order import in_job_order
 from dra_scheduling.cycle.messages import tied_to_plan
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
@@ -125,7 +125,11 @@ def other_members(cluster: Cluster, pod: Pod) -> Sequence[Pod]:
 
 
 def allocate_job(
-    cluster: Cluster, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf = no_hints
+    cluster: Cluster,
+    pods: Sequence[Pod],
+    budget: SearchBudget,
+    hints: HintsOf = no_hints,
+    search: PlaceSearch = TO_THE_END,
 ) -> tuple[Sequence[Outcome], int]:
     """Return the outcomes of the first pod's turn, counted in the cluster at once, and the search steps.
 
@@ -133,16 +137,20 @@ def allocate_job(
     """
     job = cluster.jobs.group_of(pods[0])
     if job is not None and job.is_gang:
-        return allocate_gang(cluster, job, pods, budget, hints)
-    outcome, steps = allocate(cluster, pods[0], budget, hints(pods[0]))
+        return allocate_gang(cluster, job, pods, budget, hints, search)
+    outcome, steps = allocate(cluster, pods[0], budget, hints(pods[0]), search)
     return (outcome,), steps
 
 
-def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints = NO_HINTS) -> tuple[Outcome, int]:
+def allocate(
+    cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints = NO_HINTS, search: PlaceSearch = TO_THE_END
+) -> tuple[Outcome, int]:
     """Return what becomes of one pod, counted in the cluster at once, and the search steps that this took."""
     promise = cluster.placements.promise_of(pod.metadata.uid)
     outcome, steps = (
-        decide_pod(cluster, pod, budget, hints) if promise is None else _decide_nominated(cluster, pod, promise, budget)
+        search.decide_pod(cluster, pod, budget, hints)
+        if promise is None
+        else _decide_nominated(cluster, pod, promise, budget, search)
     )
     if isinstance(outcome, Assignment):
         if hints.only not in {None, outcome.node} and not hints.failed and promise is None:
@@ -152,11 +160,13 @@ def allocate(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints 
     return outcome, steps
 
 
-def _decide_nominated(cluster: Cluster, pod: Pod, promise: Promise, budget: SearchBudget) -> tuple[Outcome, int]:
+def _decide_nominated(
+    cluster: Cluster, pod: Pod, promise: Promise, budget: SearchBudget, search: PlaceSearch
+) -> tuple[Outcome, int]:
     """Decide about a nominated pod. It loses its nomination if it fits nowhere although its victims are gone."""
     node = promise.assignment.node
     with cluster.without_nomination(pod):
-        outcome, steps = decide_pod(cluster, pod, budget, NodeHints(nominated=(node,)))
+        outcome, steps = search.decide_pod(cluster, pod, budget, NodeHints(nominated=(node,)))
     if isinstance(outcome, Assignment):
         return msgspec.structs.replace(outcome, was_promised=True), steps
     if not isinstance(outcome, Unschedulable):

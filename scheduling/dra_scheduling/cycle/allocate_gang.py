@@ -8,8 +8,9 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cluster.pod_placement import HintsOf, waiting
-from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints, decide_pod, waiting
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -19,8 +20,30 @@ SETTLED = ClusterEvent.MEMBERS | ClusterEvent.ROOM
 """Binds and promises end with one of these, whether they succeed or not."""
 
 
+class PlaceSearch:
+    """How a turn finds places. This one searches to the end; `turn_search` has one that may stop early."""
+
+    def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
+        """Return what the nodes say to the pod, and the steps."""
+        return decide_pod(cluster, pod, budget, hints)
+
+    def place_job(
+        self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
+    ) -> JobPlacement:
+        """Return the places of a gang's next step, or the refusals."""
+        return place_job(cluster, trial, pods, budget, hints=hints)
+
+
+TO_THE_END = PlaceSearch()
+
+
 def allocate_gang(
-    cluster: Cluster, job: Job, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
+    cluster: Cluster,
+    job: Job,
+    pods: Sequence[Pod],
+    budget: SearchBudget,
+    hints: HintsOf,
+    search: PlaceSearch = TO_THE_END,
 ) -> tuple[Sequence[Outcome], int]:
     """Return what becomes of pending members, counted in the cluster at once, and the search steps."""
     # Stand-ins are never bound, so alone they need not wait for any bind.
@@ -30,7 +53,7 @@ def allocate_gang(
     outer = cluster.open_statement
     with cluster.statement() if outer is None else nullcontext(outer) as trial:
         start = trial.checkpoint()
-        found = place_job(cluster, trial, pods, budget, hints=hints)
+        found = search.place_job(cluster, trial, pods, budget, hints)
         trial.rollback(start)
     names = tuple(sorted(one.pod.metadata.name for one in found.assignments if not is_stand_in(one.pod)))
     placed = [

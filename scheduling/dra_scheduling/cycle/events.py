@@ -4,6 +4,7 @@ from enum import Enum
 
 import msgspec
 
+from dra_scheduling.cycle.search_findings import SearchFinding
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject
 
@@ -72,6 +73,13 @@ class DecideDuration(msgspec.Struct, frozen=True):
     seconds: float
 
 
+class SearchEnded(msgspec.Struct, frozen=True):
+    """The search of this number has ended in the background; without a finding if it could not be run."""
+
+    number: int
+    finding: SearchFinding | None
+
+
 Event = (
     ObjectChanged
     | ObjectRemoved
@@ -80,6 +88,7 @@ Event = (
     | DisruptionWrites
     | LeadershipChanged
     | DecideDuration
+    | SearchEnded
 )
 
 
@@ -87,6 +96,8 @@ def changes_cluster(event: Event) -> bool:
     """Whether nodes may say something else to a pod after the event; a decision that is written counted before."""
     match event:
         case BindRequestWrite(result=WriteResult.DONE) | NodeClaimWrite(result=WriteResult.DONE) | DecideDuration():
+            return False
+        case SearchEnded():
             return False
         case _:
             return True

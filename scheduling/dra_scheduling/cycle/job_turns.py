@@ -3,16 +3,21 @@
 The queue holds pods. When a member of a gang has its turn, the other pending members are decided with it.
 """
 
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Generator, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, closing, nullcontext
+from functools import partial
+from typing import cast
 
 from msgspec.structs import replace
 
+from dra_scheduling.allocation.deadline import never
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
+from dra_scheduling.cycle.allocate_gang import TO_THE_END
+from dra_scheduling.cycle.background_searches import MOST_ATTEMPTS, PLAN, BackgroundSearches, TooLongError, search_key
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.equal_jobs import EqualJobs
 from dra_scheduling.cycle.forced_deletions import CooldownHolds
@@ -20,27 +25,37 @@ from dra_scheduling.cycle.group_releases import GroupReleases
 from dra_scheduling.cycle.hold_remarks import held_place_remark, reservation_remark, with_remark
 from dra_scheduling.cycle.job_order import JobOrder, in_job_order
 from dra_scheduling.cycle.lent_holds import NOTHING_LENT, lent_by_trial, lent_to
+from dra_scheduling.cycle.likenesses import kind_of
 from dra_scheduling.cycle.nodes_and_victims import NodesAndVictims
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.plan_batch import is_for_nodes
+from dra_scheduling.cycle.plan_search import find_plan
 from dra_scheduling.cycle.preempt import Preemption
-from dra_scheduling.cycle.provision import Provisioner
+from dra_scheduling.cycle.provision import FindPlan, Provisioner
+from dra_scheduling.cycle.queue import RETRY_INTERVAL
+from dra_scheduling.cycle.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.cycle.turn_search import TurnSearch, current_finding, search_in_full, would_overtake
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning import keeper_of
+from dra_scheduling.provisioning import keeper_of, plan_in_steps
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable
-from dra_scheduling.victims.actions import DELAYED
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
+from dra_scheduling.victims.actions import SearchResult, find_victims
 from dra_scheduling.victims.preemptor import next_step, refused_among
 from dra_scheduling.victims.settings import Prefer
 
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
+MOST_ROUNDS = 10
+LINE_PART = 0.25
+"""Of the patience, for a gang while other searches are long: hard gangs come in numbers."""
+CALL_PART = 0.4
+"""After this part of the patience, a call of `decide` begins no further turn."""
 
 
 class JobTurns:
@@ -55,17 +70,19 @@ class JobTurns:
         preemption: Preemption,
         *,
         reservations: Reservations,
+        searches: BackgroundSearches,
         deadlines: SearchDeadlines,
         reporter: CycleReporter,
     ) -> None:
         self.cluster = cluster
         self._pods, self._provisioner, self._forced = pods, provisioner, forced
         self._deadlines, self._reporter = deadlines, reporter
-        self._reservations = reservations
+        self._reservations, self._searches = reservations, searches
         self._order = JobOrder(cluster, pods.queue)
         self._equal = EqualJobs(cluster, pods.queue, preemption, has_plans=provisioner is not None)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
+        self._may_put_off = True
         self._lent = NOTHING_LENT
         """By pod UID, the held places of the job that has its turn."""
         self._preemption, self._promises = preemption, preemption.promises
@@ -77,29 +94,60 @@ class JobTurns:
     ) -> Generator[int, None, Decisions]:
         """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
         found: dict[str, Outcome] = {}
-        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
-            uid = pod.metadata.uid
-            if uid in self.refused:
-                found.setdefault(uid, self.refused[uid])
-            elif uid not in found:
-                yield self._take_turn(pod, found, now)
+        searches, find = self._searches, cast("FindPlan", plan_in_steps)
+        if searches.has_plan:
+            # They have had no turn since their plan began.
+            for one in provisioner.take_these(searches.by_key[PLAN].uids):
+                found |= {
+                    pod.metadata.uid: replace(one, pod=pod)
+                    for pod in self._pods.queue.take_waiting((one.pod.metadata.uid,))
+                }
+        else:
+            yield from self._last_turns(provisioner, found, now)
+        if searches.patience is not None:
+            find = partial(find_plan, searches, self._deadlines.start(searches.patience))
         if self._both is not None:
             self._both.postpone(now)
         outcomes = found.values()
         left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
         kept = {one.pod.metadata.uid for one in left}
         others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
-        with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
-            plans = yield from provisioner.plan(left, ExpectedDevices(vanished.awaited, self._forced.sources), now)
+        try:
+            with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
+                expected = ExpectedDevices(vanished.awaited, self._forced.sources)
+                plans = yield from provisioner.plan(left, expected, now, find)
+        except TooLongError:
+            provisioner.gather_again(left, now)
+            for one in left:
+                self._pods.settle(one, now)
+            return self._completed(decided(*others))
+        missed = searches.by_key[PLAN].missed if searches.is_planning else ClusterEvent.NOTHING
+        searches.end(PLAN)
         for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
             self._settle(condition, now)
             if isinstance(condition, Refused) and self._preemption.may_help(condition):
                 self._promises.retries[condition.pod.metadata.uid] = now
+        provisioner.outdate(missed)
+        self._pods.queue.wake(missed, now)
         if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
             self._pods.queue.wake(ClusterEvent.DOMAINS, now)
         of_nodes = decided(*others)
         conditions = (*of_nodes.conditions, *plans.conditions)
         return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
+
+    def _last_turns(self, provisioner: Provisioner, found: dict[str, Outcome], now: float) -> Iterator[int]:
+        """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
+        patience = self._searches.patience
+        known = {} if patience is None else provisioner.gathered
+        is_long = never if patience is None else self._deadlines.start(patience)
+        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
+            uid = pod.metadata.uid
+            if uid in self.refused:
+                found.setdefault(uid, self.refused[uid])
+            elif uid not in found and not (uid in known and is_long()):
+                yield self._take_turn(pod, found, now, may_put_off=uid not in known)
+            if uid not in found and uid in known and self._pods.queue.state_of(uid) is EntryState.TAKEN:
+                found[uid] = replace(known[uid], pod=pod)
 
     def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
         """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
@@ -111,14 +159,21 @@ class JobTurns:
             self._pods.queue.wake(self.cluster.holds.take_freed(), now)
         self._equal.wake(now)
         outcomes: dict[str, Outcome] = {}
-        spent = 0
+        queue, patience, spent = self._pods.queue, self._searches.patience, 0
+        is_over = never if patience is None else self._deadlines.start(patience * CALL_PART)
+        admitted = queue.admit_paced(now)
         with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
                     self._equal.follow_holds(now)
+                    admitted += self._count_turn(pod, outcomes.get(pod.metadata.uid), now)
+                if is_over():
+                    queue.pacing.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
+                    break
                 if spent >= steps or self._is_new_blockage(outcomes.get(pod.metadata.uid)):
                     break
+        queue.pace(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
@@ -127,12 +182,24 @@ class JobTurns:
         decisions = decided(*told, *self._equal.retold(told))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
+    def _count_turn(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
+        """Let the turn count towards a flood of its tenant; return the paced pods that are ready because of it."""
+        queue = self._pods.queue
+        entry = queue.entry(pod)
+        if entry is None or not queue.pacing.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
+            return []
+        if outcome is None and pod.metadata.uid not in self._searches.by_key:
+            return []
+        kind = kind_of(self.cluster, pod) if isinstance(outcome, Assignment) else None
+        return queue.count_turn(entry.tenant, kind, now)
+
     def _completed(self, decisions: Decisions) -> Decisions:
         return self._promises.added_to(self._releases.added_to(decisions))
 
-    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float) -> int:
-        """Add the outcomes of the pod's turn by UID, none after a defect; return the steps that it took."""
+    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_put_off: bool = True) -> int:
+        """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
         self._reservations.before_turn(pod, now)
+        self._may_put_off = may_put_off
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
@@ -140,11 +207,14 @@ class JobTurns:
             pods = (pod, *others)
             if self.cluster.holds:
                 with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
-                    found, steps = self._decide(pods, budget, now)
+                    found, steps = self._in_time(pods, budget, now)
             else:
                 self._lent = NOTHING_LENT
-                found, steps = self._decide(pods, budget, now)
+                found, steps = self._in_time(pods, budget, now)
             self._equal.after_turn(pod, found, now)
+        except TooLongError:
+            self._pods.queue.suspend([one for one in pods if may_put_off and one.metadata.uid not in outcomes], now)
+            return 0
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
             self.cluster.forget(pod.metadata.uid)
@@ -175,7 +245,68 @@ class JobTurns:
         has_place = self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
         return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
-    def _decide(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
+    def _in_time(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
+        """Return what `_decide` does. Raises `TooLongError` if the job is to wait for a search in the background."""
+        searches, cluster = self._searches, self.cluster
+        if searches.patience is None:
+            return self._decide(pods, budget, now, None)
+        own = searches.by_key.get(key := search_key(cluster, pods))
+        is_in_line = own is None and bool(pods[1:] and searches.by_key)
+        is_long = self._deadlines.start(searches.patience * (LINE_PART if is_in_line else 1))
+        if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
+            searches.keep_behind(pods if own is None else ())
+            raise TooLongError
+        if own is not None and (not own.has_ended or not self._may_put_off):
+            if self._may_put_off:
+                self._put_off(key, pods, now)
+            raise TooLongError
+        search = TurnSearch(is_long, current_finding(cluster, own, self._tried(pods), self._hints))
+        try:
+            found, steps = self._decide(pods, budget, now, search)
+        except TooLongError:
+            if own is None or own.stale + 1 < MOST_ATTEMPTS:
+                if self._may_put_off:
+                    self._put_off(key, pods, now)
+                raise
+            search = TurnSearch(never)
+            found, steps = self._decide(pods, budget, now, None)
+        if own is not None:
+            refused = [one for one in found if isinstance(one, Refused)]
+            searches.end(key, is_in_vain=bool(refused))
+            if search.has_used_finding and any(one.wake & own.missed for one in refused):
+                self._promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
+        return found, steps
+
+    def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:
+        if self._searches.is_blocked(key, pods[0]):
+            return True
+        has_place = self._lent or self._promises.held_by(pods) or any(self.cluster.nodes_made_for(pods[0]))
+        if has_place or key in self._searches.by_key or self._is_repair(pods[0]):
+            return False
+        return would_overtake(self.cluster, self._pods.queue, self._searches, pods[0], budget)
+
+    def _tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
+        """Return the pods for which places are sought: of a job with promises, those that may use them."""
+        has_promises = self._promises.held_by(pods)
+        return self._promises.in_promised_subgroups(next_step(self.cluster, pods)) if has_promises else pods
+
+    def _put_off(self, key: str, pods: Sequence[Pod], now: float) -> None:
+        """Hand the searches of the job's turn to the background."""
+        entry = self._pods.queue.entry(pods[0])
+        # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
+        rounds = 1 if entry is None or pods[1:] else min(1 + entry.overruns, MOST_ROUNDS)
+        budget = SearchBudget(steps=POD_STEPS * rounds, is_late=self._deadlines.start(SECONDS_PER_POD * rounds))
+
+        def victims_for(refused: Sequence[Refused]) -> SearchResult | None:
+            may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
+            return self._preemption.look_ahead(refused, now, budget.is_late) if may_search else None
+
+        search = partial(search_in_full, self.cluster, self._tried(pods), budget, self._hints, victims_for)
+        self._searches.put_off(key, pods, search)
+
+    def _decide(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: TurnSearch | None
+    ) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
         promises = self._promises
         if held := promises.held_by(pods):
@@ -184,7 +315,7 @@ class JobTurns:
                 return waiting, 0
             held = promises.valid(promises.held_by(pods), now)
         tried = promises.in_promised_subgroups(pods) if held else pods
-        found, steps = allocate_job(self.cluster, tried, budget, self._hints)
+        found, steps = allocate_job(self.cluster, tried, budget, self._hints, search or TO_THE_END)
         if held:
             found = promises.after_turn(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
@@ -196,8 +327,13 @@ class JobTurns:
         if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
             searched, more = self._preemption.delayed(refused, end), 0
         else:
-            searched, more = self._preemption.search(refused, now, budget.is_late)
-            if self._both is not None and all(isinstance(one, Refused) for one in searched):
+            find = find_victims if search is None else search.find_victims
+            searched, more = self._preemption.search(refused, now, budget.is_late, find)
+            if (
+                self._both is not None
+                and not self._searches.is_planning
+                and all(isinstance(one, Refused) for one in searched)
+            ):
                 self._both.without_victims(refused, now)
         return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
 
@@ -261,4 +397,4 @@ class JobTurns:
         """Whether the search for victims was neither put off nor cut short."""
         unfinished = self._preemption.pauses.unfinished
         pods = (outcome.pod, *other_members(self.cluster, outcome.pod)) if unfinished else ()
-        return DELAYED not in outcome.message and unfinished.isdisjoint(pod.metadata.uid for pod in pods)
+        return not outcome.is_delayed and unfinished.isdisjoint(pod.metadata.uid for pod in pods)

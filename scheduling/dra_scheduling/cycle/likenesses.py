@@ -3,11 +3,11 @@
 import re
 from collections import Counter
 from collections.abc import Sequence
-from hashlib import blake2b
 
-import msgspec
 from msgspec.structs import replace
 
+from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
@@ -23,7 +23,6 @@ from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.state.node_state import DAEMON_SET
 
-_encoder = msgspec.json.Encoder(enc_hook=str, order="deterministic")
 _NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
 
 
@@ -48,8 +47,8 @@ def likeness_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Likeness | N
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
     return Likeness(
-        pods=_digest((sorted(filter(None, members)), job.root, *shared)),
-        terms=_digest((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
+        pods=digest_of((sorted(filter(None, members)), job.root, *shared)),
+        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
         is_own=own is not None,
     )
@@ -85,8 +84,10 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
     if isinstance(found, Refusal) or any(check.domains for check in found.checks):
         meta, spec = pod.metadata, pod.spec
         across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
-    return _digest((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod)))
+    return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod)))
 
 
-def _digest(value: object) -> str:
-    return blake2b(_encoder.encode(value), digest_size=16).hexdigest()
+def kind_of(cluster: Cluster, pod: Pod) -> str:
+    """Return a digest of what the rules of single nodes read of a pod that has just been placed."""
+    claims = filter(None, map(cluster.claims.get, claim_keys(pod).values()))
+    return digest_of((cluster.pod_classes.lasting_key(pod, ResolvedClaims()), [one.spec for one in claims]))

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 
 from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cycle.background_searches import BackgroundSearches
 from dra_scheduling.cycle.events import Event, LeadershipChanged, NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
@@ -15,7 +16,10 @@ from dra_scheduling.model.pods import Pod
 class NewNodes(LoopPart):
     """Joins the provisioner and the queue of pending pods."""
 
-    def __init__(self, provisioner: Provisioner, pods: PendingPods, reporter: CycleReporter) -> None:
+    def __init__(
+        self, provisioner: Provisioner, pods: PendingPods, reporter: CycleReporter, searches: BackgroundSearches
+    ) -> None:
+        self._searches = searches
         self._provisioner, self._pods, self._reporter = provisioner, pods, reporter
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
@@ -43,7 +47,9 @@ class NewNodes(LoopPart):
 
     def next_time(self) -> float | None:
         """Return when a plan is due, or at once if a NodeClaim may be needless."""
-        return 0.0 if self._provisioner.has_doubtful else self._provisioner.next_time()
+        if self._provisioner.has_doubtful or self._searches.has_plan:
+            return 0.0
+        return None if self._searches.is_running else self._provisioner.next_time()
 
     def saved(self) -> Mapping[str, object]:
         """Return the provisioner's state."""

@@ -1,5 +1,6 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
+import sys
 from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
@@ -12,9 +13,11 @@ from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.queue import MOST_FAILURES, SchedulingQueue
 from dra_scheduling.cycle.queue_state import QueueState
+from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome
 from dra_scheduling.state.refused_evictions import RefusedEviction
@@ -130,6 +133,8 @@ class PendingPods(LoopPart):
     def settle(self, outcome: Outcome | Nominated, now: float) -> None:
         """Put the pod where its outcome says."""
         self.queue.settle(outcome, now)
+        if (entry := self.queue.entry(outcome.pod)) is not None:
+            self.queue.assign(entry, *self._tenant_of(entry.pod))
         if isinstance(outcome, Assignment):
             self.in_flight.add(outcome.pod.metadata.uid)
 
@@ -156,6 +161,15 @@ class PendingPods(LoopPart):
         if request is None or request.spec.promise is not None or failures.count <= 1:
             return 0.0
         return failures.last + doubling_pause(failures.count - 1, FIRST_EVICTION_PAUSE, LONGEST_EVICTION_PAUSE)
+
+    def _tenant_of(self, pod: Pod) -> tuple[str, int]:
+        """Return the pod's tenant and its job's priority. One that running or evicted pods wait for has none."""
+        cluster, job = self._cluster, self._cluster.jobs.job_of(pod)
+        is_stranded = job.key in cluster.reached_minimums and cluster.repairs.is_under_repair(job)
+        if is_stranded or is_system_pod(pod) or cluster.placements.promise_of(pod.metadata.uid) is not None:
+            return "", job.priority
+        has_queue = cluster.queues and job.queue != DEFAULT_QUEUE
+        return sys.intern(f"/{job.queue}") if has_queue else pod.metadata.namespace, job.priority
 
     def _retry_regrouped(self, now: float) -> None:
         if self._regrouped:
@@ -189,7 +203,7 @@ class PendingPods(LoopPart):
         if pod is None:
             return
         if self._cluster.is_pending(pod):
-            self.queue.offer(pod, now)
+            self.queue.offer(pod, now, *self._tenant_of(pod))
         elif pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting:
             self.forget(pod.metadata.uid)
         else:

@@ -18,7 +18,7 @@ from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
-from dra_scheduling.state.assignments import Outcome, Refused
+from dra_scheduling.state.assignments import Outcome, Refused, Unschedulable
 from dra_scheduling.victims.actions import FIRST_TURN, SearchResult, SearchTurn, find_victims, rights_of
 from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
@@ -35,6 +35,7 @@ MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
+FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchTurn, IsLate], SearchResult]
 
 
 class Preemption(LoopPart):
@@ -97,14 +98,16 @@ class Preemption(LoopPart):
             not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant for one in found
         )
 
-    def search(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> tuple[Sequence[Outcome], int]:
+    def search(
+        self, refused: Sequence[Refused], now: float, is_late: IsLate, find: FindVictims = find_victims
+    ) -> tuple[Sequence[Outcome], int]:
         """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None:
             return refused, 0
         # The victim of a promise that has just ended may be chosen again, and must not have two places then.
         self._end_holds(now)
-        result = self._result(preemptor, now, is_late)
+        result = self._result(preemptor, now, is_late, find)
         if result.victims is not None:
             if not result.victims.pods:
                 # Nothing else would wake a gang for which the search found a place that is free already.
@@ -120,12 +123,28 @@ class Preemption(LoopPart):
             woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
             return woken, result.steps
         told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
-        return told, result.steps
+        return _as_delayed(told) if result.is_delayed else told, result.steps
 
-    def checked(self, preemptor: Preemptor, now: float, is_late: IsLate, turn: SearchTurn = FIRST_TURN) -> SearchResult:
+    def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> SearchResult | None:
+        """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
+        preemptor = preemptor_of(self._cluster, refused)
+        if preemptor is None or self.pauses.is_paused(preemptor, now):
+            return None
+        return find_victims(
+            self.occupants, preemptor, self.settings, now, self.pauses.next_turn(preemptor, now), is_late
+        )
+
+    def checked(
+        self,
+        preemptor: Preemptor,
+        now: float,
+        is_late: IsLate,
+        turn: SearchTurn = FIRST_TURN,
+        find: FindVictims = find_victims,
+    ) -> SearchResult:
         """Return the result of one search, with victims only if they may be evicted now."""
         occupants = self.occupants
-        result = find_victims(occupants, preemptor, self.settings, now, turn, is_late)
+        result = find(occupants, preemptor, self.settings, now, turn, is_late)
         if (found := result.victims) is None:
             idle, steps = idle_claims_in_the_way(self._cluster, preemptor)
             message = "; ".join(filter(None, (result.message, idle)))
@@ -146,7 +165,7 @@ class Preemption(LoopPart):
         """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
         self.promises.retries[refused[0].pod.metadata.uid] = end
         why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
-        return [replace(one, message=f"{one.message}; {why}") for one in refused]
+        return _as_delayed(replace(one, message=f"{one.message}; {why}") for one in refused)
 
     def _has_cause(self, job: Job) -> bool:
         """Whether a search can say anything without queues: of lower pods, terminating ones, or idle claims."""
@@ -167,7 +186,7 @@ class Preemption(LoopPart):
         wanted = (name for name, amount in demand.items() if amount and name in shares)
         return any(held.get(name, 0) + demand[name] > shares[name].get(job.queue, 0) for name in wanted)
 
-    def _result(self, preemptor: Preemptor, now: float, is_late: IsLate) -> SearchResult:
+    def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
         if (last := self.pauses.last_result(preemptor, now)) is not None:
             return last
         key = (preemptor.signature, self._cluster.changes.end)
@@ -175,12 +194,16 @@ class Preemption(LoopPart):
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
         turn = self.pauses.next_turn(preemptor, now)
-        result = self.checked(preemptor, now, is_late, turn)
+        result = self.checked(preemptor, now, is_late, turn, find)
         if result.victims is not None:
             self.pauses.forget(preemptor.uid)
             return result
         self._results[key] = self.pauses.pause(preemptor, turn, result, now)
         return self._results[key]
+
+
+def _as_delayed(refused: Iterable[Refused]) -> list[Refused]:
+    return [replace(one, is_delayed=True) if isinstance(one, Unschedulable) else one for one in refused]
 
 
 def _report(found: Victims) -> str:

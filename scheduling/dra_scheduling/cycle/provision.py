@@ -4,7 +4,7 @@ A pod is planned for once nothing more has joined the batch for a moment, since 
 most one plan is being written at any time: the next one starts from what the API server made of it.
 """
 
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 
 import msgspec
 
@@ -14,6 +14,7 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cycle.background_searches import TooLongError
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
 from dra_scheduling.cycle.left_pods import LEFT, LeftPods
@@ -62,6 +63,7 @@ REPLAN_SECONDS = 5.0
 OVERDUE_SECONDS = 60.0
 # What a pod waits for by affinity or spread may never come, and only another plan can find that out.
 TIED_SECONDS = 10.0
+FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, ProvisioningResult]]
 
 
 class Provisioner:
@@ -258,6 +260,29 @@ class Provisioner:
         when = self.next_time()
         return not self._batch.is_empty and when is not None and when <= now
 
+    @property
+    def gathered(self) -> Mapping[str, Refused]:
+        """By UID, what the nodes said to the pods that are to be planned for."""
+        return self._batch.refusals
+
+    def outdate(self, change: ClusterEvent) -> None:
+        """Take note of what has changed while the last plan was made in the background."""
+        if change:
+            self._refusals.changed(change)
+
+    def gather_again(self, refused: Iterable[Refused], now: float) -> None:
+        """Put the pods back of a plan that was not made."""
+        for one in refused:
+            self._batch.gather(one.pod.metadata.uid, one, now)
+
+    def take_these(self, uids: Iterable[str]) -> list[Refused]:
+        """Take those of these pods out of the batch that are still in it, and return what the nodes said to them."""
+        known = self._batch.refusals
+        found = [known[uid] for uid in uids if uid in known]
+        for one in found:
+            self._batch.drop(one.pod.metadata.uid)
+        return found
+
     def take(self, now: float) -> tuple[str, ...]:
         """Return the uids of the pods whose turn it is, the most important first; the rest follows at once.
 
@@ -273,7 +298,7 @@ class Provisioner:
         return taken
 
     def plan(
-        self, refused: Sequence[Refused], expected: ExpectedDevices, now: float
+        self, refused: Sequence[Refused], expected: ExpectedDevices, now: float, find: FindPlan = plan_in_steps
     ) -> Generator[int, None, Decisions]:
         """Yield the steps of planning for pods that no node takes; return what is to become of the pods.
 
@@ -282,7 +307,7 @@ class Provisioner:
         of_nodes = {one.pod.metadata.uid: one for one in refused}
         pods, is_beside = [one.pod for one in refused], self._is_beside_karpenter
         left = self._left.among(pods, now) if is_beside else frozenset()
-        plans = yield from self._plans([pod for pod in pods if pod.metadata.uid not in left], expected, now)
+        plans = yield from self._plans([pod for pod in pods if pod.metadata.uid not in left], expected, now, find)
         results = [with_stuck_gangs_refused(self._cluster, one, of_nodes) for one in plans]
         claims: dict[str, NodeClaim] = {}
         for result in results:
@@ -369,7 +394,7 @@ class Provisioner:
                 self._batch.gather(uid, refused, now)
 
     def _plans(
-        self, pods: Sequence[Pod], expected: ExpectedDevices, now: float
+        self, pods: Sequence[Pod], expected: ExpectedDevices, now: float, find: FindPlan = plan_in_steps
     ) -> Generator[int, None, tuple[ProvisioningResult, ...]]:
         if not pods:
             return ()
@@ -377,7 +402,9 @@ class Provisioner:
         options = msgspec.structs.replace(self.options(now, existing), expected=expected)
         self._reporter.planning(pods, options.now)
         try:
-            result = yield from self._plan_once(pods, options)
+            result = yield from self._plan_once(pods, options, find)
+        except TooLongError:
+            raise
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns these pods alone
             self._reporter.failed(Phase.PLAN, error, pods)
             if len(pods) == 1:
@@ -389,8 +416,10 @@ class Provisioner:
         self._reporter.planned(result)
         return (result,)
 
-    def _plan_once(self, pods: Sequence[Pod], options: PlanOptions) -> Generator[int, None, ProvisioningResult]:
-        result = yield from plan_in_steps(self._cluster, pods, options)
+    def _plan_once(
+        self, pods: Sequence[Pod], options: PlanOptions, find: FindPlan
+    ) -> Generator[int, None, ProvisioningResult]:
+        result = yield from find(self._cluster, pods, options)
         if not self._settings.is_trial:
             for claim in (*result.created, *result.extended):
                 self._cluster.inventory.assume(claim)

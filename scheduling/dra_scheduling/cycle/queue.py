@@ -7,7 +7,7 @@ Times are seconds on one clock of the caller's, which is passed in.
 """
 
 import heapq
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from copy import copy
 from math import inf
 from typing import TypeVar
@@ -16,6 +16,7 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.cycle.flood_pacing import FloodPacing
 from dra_scheduling.cycle.order import Turn
 from dra_scheduling.cycle.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
 from dra_scheduling.cycle.waiting_sets import WaitingSets
@@ -39,6 +40,8 @@ PROMPT_TRIES = 5
 RETRY_INTERVAL = 1.0
 # A pod with a node on its way takes what becomes free elsewhere, but need not be quick about it.
 NOMINATED_INTERVAL = 5.0
+FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.NODE
+_DUE = EntryState.READY, EntryState.PACED
 
 
 K = TypeVar("K")
@@ -72,8 +75,10 @@ class SchedulingQueue:
         "_ready",
         "_tickets",
         "_timers",
+        "pacing",
         "sets",
         "touched_queues",
+        "wake_watchers",
     )
 
     def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
@@ -89,6 +94,8 @@ class SchedulingQueue:
         self._tickets = 0
         self.touched_queues: set[str] = set()
         """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
+        self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
+        self.pacing = FloodPacing(state.pacing)
         self._restore(state)
         self.sets = WaitingSets(state.sets, list(self._entries.values()))
         self.sets.change, self.sets.new_terms = state.change, state.new_terms
@@ -103,7 +110,11 @@ class SchedulingQueue:
     def depth(self) -> Depth:
         """How many pods are ready, wait for a change, or are held back after a failure."""
         counts = self._counts
-        return Depth(ready=counts[EntryState.READY], waiting=counts[EntryState.WAITING], held=counts[EntryState.HELD])
+        return Depth(
+            ready=counts[EntryState.READY] + counts[EntryState.PACED],
+            waiting=counts[EntryState.WAITING],
+            held=counts[EntryState.HELD],
+        )
 
     @property
     def ready(self) -> int:
@@ -114,22 +125,91 @@ class SchedulingQueue:
         """Return what is known of a pod."""
         return self._entries.get(pod.metadata.uid)
 
-    def offer(self, pod: Pod, now: float) -> None:
+    def state_of(self, uid: str) -> EntryState | None:
+        """Return where a pod is, None if it is not in the queue."""
+        entry = self._entries.get(uid)
+        return None if entry is None else entry.state
+
+    def pods_of(self, uids: Iterable[str]) -> list[Pod]:
+        """Return those of the pods that are in the queue."""
+        return [entry.pod for entry in filter(None, map(self._entries.get, uids))]
+
+    def offer(self, pod: Pod, now: float, tenant: str = "", priority: int = 0) -> None:
         """Take note of a pending pod. It is ready unless it is known and has not changed in what a decision reads."""
         uid = pod.metadata.uid
         entry = self._entries.get(uid)
         if entry is None:
             entry = self._entries[uid] = QueueEntry(pod=pod, arrived=now)
             self._counts[entry.state] += 1
+            self.pacing.count(entry.tenant, 1)
         else:
             before, entry.pod = entry.pod, pod
-            if entry.state is EntryState.READY and before.rank != pod.rank:
+            if entry.state in _DUE and before.rank != pod.rank:
                 self._enter(uid, entry, EntryState.TAKEN)
             elif entry.state is not EntryState.TAKEN and _read_by_decisions(before) == _read_by_decisions(pod):
                 return
             entry.tries = 0
             self._single_out(entry)
+        if entry.state is not EntryState.PACED:
+            self.assign(entry, tenant, priority)
         self._make_ready(uid, entry, now)
+
+    def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
+        """Set the tenant of a pod that is not paced, and the priority of its job."""
+        if tenant != entry.tenant:
+            self.pacing.count(entry.tenant, -1)
+            self.pacing.count(tenant, 1)
+        entry.tenant, entry.priority = tenant, priority
+
+    def admit_paced(self, now: float) -> list[QueueEntry]:
+        """Make the paced pods ready whose time has come, and return them."""
+        if self.pacing.is_idle:
+            return []
+        self._ring(now)
+        return [self._admit(entry) for entry in self.pacing.due_pods(now)]
+
+    def pace(self, entries: Iterable[QueueEntry]) -> None:
+        """Take those of these pods out of the order that are ready, and whose tenant floods."""
+        for entry in entries:
+            if entry.state is EntryState.READY and self._is_paced(entry) and entry.uid in self._entries:
+                self._enter(entry.uid, entry, EntryState.PACED)
+                self.pacing.add(entry)
+
+    def count_turn(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
+        """Follow a turn of a crowded tenant, which placed a pod of that kind or none; return the pods made ready."""
+        pacing = self.pacing
+        flooded = pacing.floods(tenant)
+        is_dear = pacing.after_turn(tenant, placed_kind)
+        if pacing.floods(tenant) and not flooded:
+            self.pace([entry for entry in self._entries.values() if entry.tenant == tenant])
+            self._ready = sorted(one for one in self._ready if self.is_current(one[1], one[2]))
+            for entry in self._entries.values():
+                if entry.state in {EntryState.READY, EntryState.TAKEN}:
+                    pacing.note_other(entry, now)
+        elif flooded and not pacing.floods(tenant):
+            for entry in pacing.paced(tenant):
+                self._admit(entry)
+        elif placed_kind is not None and (first := pacing.first(tenant)) is not None:
+            # There is room, and the order is to say who gets it.
+            return [self._admit(first)] if not is_dear or pacing.outranks_others(first, now) else []
+        return []
+
+    def suspend(self, pods: Iterable[Pod], now: float) -> None:
+        """Let pods wait for `resume`, and for no change. The turn that they had is that of the next equal job."""
+        for entry in filter(None, map(self.entry, pods)):
+            self._single_out(entry)
+            if entry.state is not EntryState.HELD and not entry.node_claim:
+                self._enter(entry.uid, entry, EntryState.WAITING)
+                self._wait_for(entry, ClusterEvent.NOTHING)
+                self._set_timer(now + SAFETY_NET, entry.uid, entry)
+
+    def resume(self, uids: Iterable[str]) -> bool:
+        """Make those of the pods ready that wait, ahead of their tenant's flood; return whether any is ready."""
+        entries = list(filter(None, map(self._entries.get, uids)))
+        for entry in entries:
+            if entry.state in {EntryState.WAITING, EntryState.PACED}:
+                self._admit(entry)
+        return any(entry.state is EntryState.READY for entry in entries)
 
     def withdraw(self, uid: str) -> None:
         """Take a pod out that is not pending at present; its failures are remembered."""
@@ -138,6 +218,7 @@ class SchedulingQueue:
             self._single_out(entry)
             self._leave(uid, entry)
             self._counts[entry.state] -= 1
+            self.pacing.count(entry.tenant, -1)
 
     def forget(self, uid: str) -> None:
         """Take a pod out for good: it is bound or gone."""
@@ -152,6 +233,10 @@ class SchedulingQueue:
         """
         if not change:
             return
+        for watcher in self.wake_watchers:
+            watcher(change)
+        if change & FREES_ROOM:
+            self.pacing.hurry()
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
@@ -296,7 +381,7 @@ class SchedulingQueue:
         taken = []
         for uid in uids:
             entry = self._entries.get(uid)
-            if entry is not None and entry.state in {EntryState.READY, EntryState.WAITING}:
+            if entry is not None and entry.state in {EntryState.READY, EntryState.WAITING, EntryState.PACED}:
                 self._enter(uid, entry, EntryState.TAKEN)
                 taken.append(entry.pod)
         return tuple(taken)
@@ -312,6 +397,7 @@ class SchedulingQueue:
             sets=self.sets.state,
             change=self.sets.change,
             new_terms=self.sets.new_terms,
+            pacing=self.pacing.state,
         )
 
     def next_time(self) -> float | None:
@@ -320,14 +406,14 @@ class SchedulingQueue:
             return 0.0
         while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
             heapq.heappop(self._timers)
-        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time())
+        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time(), self.pacing.next_time())
         return first if first < inf else None
 
     def _restore(self, state: QueueState) -> None:
+        # Paced pods have their turns in the order of their tickets.
+        self._tickets = max((one.ticket for one in state.entries), default=0)
         for one in state.entries:
             entry, uid = copy(one), one.pod.metadata.uid
-            self._tickets += 1
-            entry.ticket = self._tickets
             self._entries[uid] = entry
             self._counts[entry.state] += 1
             if entry.state is EntryState.READY:
@@ -335,6 +421,10 @@ class SchedulingQueue:
             elif entry.state is EntryState.WAITING:
                 self._list(uid, entry)
                 self._note_delay(uid, entry)
+        for entry in sorted(self._entries.values(), key=lambda one: one.ticket):
+            self.pacing.count(entry.tenant, 1)
+            if entry.state is EntryState.PACED:
+                self.pacing.add(entry)
         for when, uid in state.timers:
             heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
 
@@ -393,21 +483,36 @@ class SchedulingQueue:
             self._note_delay(uid, entry)
 
     def _note_delay(self, uid: str, entry: QueueEntry) -> None:
-        if entry.is_due and entry.job_turn is not None and entry.job_turn.queue and not entry.node_claim:
+        is_in_queue = entry.job_turn is not None and entry.job_turn.queue
+        if entry.is_due and is_in_queue and not entry.node_claim and not self._is_paced(entry):
             self._delayed.append((entry.ticket, uid))
 
     def _make_ready(self, uid: str, entry: QueueEntry, now: float) -> None:
         failures = self._failures.get(uid)
         if failures is not None and failures.until > now:
             self._hold(uid, entry, failures.until)
-        elif entry.state is not EntryState.READY:
-            self._enter(uid, entry, EntryState.READY)
-            entry.job_turn = None
-            heapq.heappush(self._ready, (entry.turn, entry.ticket, uid))
-            # A replica that only stands by never takes any, while pods come and go.
-            if len(self._ready) > SPARE_PLACES + 2 * len(self._entries):
-                self._ready = [ready for ready in self._ready if self.is_current(ready[1], ready[2])]
-                heapq.heapify(self._ready)
+        elif entry.state in _DUE:
+            return
+        elif self._is_paced(entry):
+            self._enter(uid, entry, EntryState.PACED)
+            self.pacing.add(entry)
+        else:
+            self.pacing.note_other(entry, now)
+            self._admit(entry)
+
+    def _is_paced(self, entry: QueueEntry) -> bool:
+        """The first of a set stands for many, and a pod that a node was made for must not lose it."""
+        return self.pacing.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
+
+    def _admit(self, entry: QueueEntry) -> QueueEntry:
+        self._enter(entry.uid, entry, EntryState.READY)
+        entry.job_turn = None
+        heapq.heappush(self._ready, (entry.turn, entry.ticket, entry.uid))
+        # A replica that only stands by never takes any, while pods come and go.
+        if len(self._ready) > SPARE_PLACES + 2 * len(self._entries):
+            self._ready = [ready for ready in self._ready if self.is_current(ready[1], ready[2])]
+            heapq.heapify(self._ready)
+        return entry
 
     def _hold(self, uid: str, entry: QueueEntry, until: float) -> None:
         self._single_out(entry)
@@ -431,7 +536,9 @@ class SchedulingQueue:
     def _leave(self, uid: str, entry: QueueEntry) -> None:
         if entry.job_turn is not None:
             self.touched_queues.add(entry.job_turn.queue)
-        if entry.state is EntryState.WAITING:
+        if entry.state is EntryState.PACED:
+            self.pacing.remove(entry)
+        elif entry.state is EntryState.WAITING:
             _take_out(self._by_wake, entry.wake, uid)
             for key in entry.claims:
                 _take_out(self._by_claim, key, uid)

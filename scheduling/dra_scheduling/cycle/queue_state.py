@@ -20,6 +20,8 @@ class EntryState(Enum):
     TAKEN = "taken"
     WAITING = "waiting"
     HELD = "held"
+    PACED = "paced"
+    """Ready, but its tenant floods the loop."""
 
 
 class BindFailures(Value, frozen=True, kw_only=True):
@@ -89,6 +91,10 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     ticket: int = 0
     """What lies in a heap counts only while it carries the entry's present ticket."""
     seat: SetSeat | None = None
+    tenant: str = ""
+    """Its queue or namespace; empty for a pod that is never paced."""
+    priority: int = 0
+    """That of its job."""
 
     @property
     def uid(self) -> str:
@@ -101,6 +107,24 @@ class QueueEntry(msgspec.Struct, kw_only=True):
         return turn_of(self.pod, self.place if self.is_nominated else None, self.arrived)
 
 
+class FloodTerms(msgspec.Struct, kw_only=True):
+    """Of a tenant with very many pods: by how many its `dear` turns lead, and the `kinds` of pods placed last."""
+
+    dear: int = 0
+    floods: bool = False
+    kinds: tuple[str, ...] = ()
+
+
+class PacingState(Value, frozen=True, kw_only=True):
+    """What `FloodPacing` remembers."""
+
+    crowds: tuple[tuple[str, FloodTerms], ...] = ()
+    shared_until: float = 0.0
+    least_priority: int = 0
+    began: float | None = None
+    due: float = 0.0
+
+
 class QueueState(Value, frozen=True, kw_only=True):
     """Everything that a queue remembers, for a snapshot."""
 
@@ -111,3 +135,4 @@ class QueueState(Value, frozen=True, kw_only=True):
     change: ClusterEvent = ClusterEvent.NOTHING
     """What has happened since the sets were last looked at."""
     new_terms: ClusterEvent = ClusterEvent.NOTHING
+    pacing: PacingState = PacingState()

@@ -22,9 +22,11 @@ from dra_scheduling.cycle.events import (
     NodeClaimWrite,
     ObjectChanged,
     ObjectRemoved,
+    SearchEnded,
     WriteResult,
 )
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.search_findings import SearchFinding
 from dra_scheduling.disruption import Create, Step
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
@@ -208,7 +210,7 @@ def _step(step: Step) -> Json:
     return {"step": type(step).__name__, **plain, **of_claims}
 
 
-def _plain_event(event: Event) -> Json:
+def _plain_event(event: Event) -> Json:  # noqa: PLR0911 - one for each kind of event
     match event:
         case ObjectChanged(value) | ObjectRemoved(value):
             return {"object": written(value)}
@@ -222,6 +224,8 @@ def _plain_event(event: Event) -> Json:
             return {"isLeading": is_leading}
         case DecideDuration(seconds):
             return {"seconds": seconds}
+        case SearchEnded(number, finding):
+            return {"number": number, "finding": finding and _without_copies(write_value(finding))}
 
 
 READERS: Mapping[str, Callable[[Json], Event]] = {
@@ -232,6 +236,9 @@ READERS: Mapping[str, Callable[[Json], Event]] = {
     "DisruptionWrites": lambda found: DisruptionWrites(frozenset(found["created"]), _result(found)),
     "LeadershipChanged": lambda found: LeadershipChanged(is_leading=bool(found["isLeading"])),
     "DecideDuration": lambda found: DecideDuration(float(found["seconds"])),
+    "SearchEnded": lambda found: SearchEnded(
+        found["number"], found["finding"] and read_as(SearchFinding, found["finding"])
+    ),
 }
 
 

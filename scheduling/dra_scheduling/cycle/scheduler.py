@@ -11,6 +11,7 @@ from typing import Any, cast
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster.statement import StatementDecisions
+from dra_scheduling.cycle.background_searches import NO_BACKGROUND, Background, BackgroundSearches
 from dra_scheduling.cycle.cache_expiry import CacheExpiry
 from dra_scheduling.cycle.decided_evictions import DecidedEvictions
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
@@ -72,7 +73,7 @@ class _Call:
 class Scheduler:
     """Observes a cluster and decides about its pods and nodes."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913, PLR0915 - the ports, and one statement a part
         self,
         settings: SchedulerSettings = DEFAULT_SETTINGS,
         *,
@@ -81,8 +82,12 @@ class Scheduler:
         objects: Iterable[KubernetesObject] = (),
         state: SchedulerState | None = None,
         rules: tuple[Rule[Any], ...] = RULES,
+        background: Background = NO_BACKGROUND,
     ) -> None:
-        """`objects` and `state` are those of an earlier scheduler that this one goes on for."""
+        """`objects` and `state` are those of an earlier scheduler that this one goes on for.
+
+        Settings with `patience_seconds` need `deadlines` and a `background`.
+        """
         known = SchedulerState() if state is None else state
         self.settings = settings
         self._deadlines, self._reporter = deadlines, reporter
@@ -105,6 +110,9 @@ class Scheduler:
         self._pods.restore(value for value in there if isinstance(value, BindRequest))
         self._shares = ShareChanges(self.cluster, known.shares, self._pods.queue)
         self._victims = VictimChanges(self.cluster, self._pods.queue, known.victim_changes)
+        self._searches = BackgroundSearches(
+            self.cluster, self._pods.queue, background, settings.patience_seconds, known.background
+        )
         self._provisioner = self._made_provisioner(known.provision)
         self._disruptor = self._made_disruptor(known.disrupt)
         self._plan: Generator[int, None, Decisions] | None = None
@@ -130,6 +138,7 @@ class Scheduler:
             self._forced,
             self._preemption,
             reservations=reservations,
+            searches=self._searches,
             deadlines=deadlines,
             reporter=reporter,
         )
@@ -155,7 +164,7 @@ class Scheduler:
             self._spares.replacements,
             self._spares,
             self._gang_moves,
-            None if self._provisioner is None else NewNodes(self._provisioner, self._pods, reporter),
+            None if self._provisioner is None else NewNodes(self._provisioner, self._pods, reporter, self._searches),
             self._vanished,
             promises,
             self._preemption,
@@ -165,6 +174,7 @@ class Scheduler:
             reservations,
             self._holds,
             CacheExpiry(self.cluster, self._pods.queue, settings.cache_seconds) if settings.cache_seconds else None,
+            None if settings.patience_seconds is None else self._searches,
             MixLearning(self.cluster, known.mix) if scoring_named(settings.profile).has(DEVICE_WASTE) else None,
         )
 
@@ -353,7 +363,7 @@ class Scheduler:
             self._wake_preemptors(now)
             self._pods.queue.wake(provisioner.backoff_ended(now), now)
             self._retry(provisioner.hold_gang_nodes(now), now)
-            if provisioner.is_due(now):
+            if self._searches.has_plan or (not self._searches.is_running and provisioner.is_due(now)):
                 self._plan = self._turns.planned(provisioner, self._vanished, now)
         if self._plan is None:
             return NO_DECISIONS
@@ -373,7 +383,9 @@ class Scheduler:
             return NO_DECISIONS
         self._let_in(call.now)
         is_planning = self._provisioner is not None and bool(self._provisioner.depth)
-        is_quiet = not (self._pods.queue.ready or self._pods.queue.sets.is_stirred or is_planning)
+        is_quiet = not (
+            self._pods.queue.depth.ready or self._pods.queue.sets.is_stirred or is_planning or self._searches.by_key
+        )
         return Decisions(disruption=self._disruptor.steps(call.now, self._vanished.awaited, is_quiet=is_quiet))
 
     def _advance(self, now: float) -> None:

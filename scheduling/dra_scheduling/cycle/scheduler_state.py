@@ -9,6 +9,7 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.entries import LastCharge
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
+from dra_scheduling.cycle.background_searches import BackgroundState
 from dra_scheduling.cycle.decided_evictions import DecidedState
 from dra_scheduling.cycle.disrupt import DisruptState
 from dra_scheduling.cycle.fault_evictions import FaultState
@@ -55,7 +56,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     are planned where there are settings in `plan`, and removed where there is an interval in `disruption_seconds`.
     Both wait `republish_seconds` for the slices that a Ready node has lost. A job reserves room once it has waited
     `reservation_seconds`; never if that is negative. A gang that is not ready within `ready_seconds` is freed, if
-    that is positive.
+    that is positive. A search that takes more than `patience_seconds` goes on in the background; None for never.
     """
 
     scheduler_names: frozenset[str] = DEFAULT_SCHEDULER_NAMES
@@ -79,6 +80,7 @@ class SchedulerSettings(Value, frozen=True, kw_only=True):
     eviction: EvictionSettings = DEFAULT_EVICTION
     cache_seconds: float = 0.0
     """If positive, what nodes have said to pods is forgotten once no such pod has come for one or two such periods."""
+    patience_seconds: float | None = None
 
     def new_cluster(self, cooldown: Cooldown | None = None, rules: tuple[Rule[Any], ...] = RULES) -> Cluster:
         """Return an empty cluster with these settings."""
@@ -132,6 +134,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     victim_changes: VictimChangeState = VictimChangeState()
     node_claims: tuple[NodeClaim, ...] = ()
     mix: MixState = MixState()
+    background: BackgroundState = BackgroundState()
 
 
 DEFAULT_SETTINGS = SchedulerSettings()

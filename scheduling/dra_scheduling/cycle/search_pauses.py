@@ -1,7 +1,7 @@
 """Keeps searches that find no victims from taking up the loop, however many jobs repeat them.
 
-A search runs in an open statement, so no event can be taken in halfway. It stops between two domains instead, and
-pauses. The more jobs pause, the shorter their searches and the longer their pauses.
+A search that has used up its steps stops between two domains, and pauses.
+The more jobs pause, the shorter their searches and the longer their pauses.
 """
 
 from collections.abc import Hashable, Mapping
@@ -59,10 +59,15 @@ class SearchPauses:
         """Forget a job that has found victims, is bound or is gone."""
         self._by_job.pop(uid, None)
 
+    def is_paused(self, preemptor: Preemptor, now: float) -> bool:
+        """Whether the job's own last search keeps it from another."""
+        own = self._by_job.get(preemptor.uid)
+        return own is not None and own.is_enforced and now < own.until
+
     def last_result(self, preemptor: Preemptor, now: float) -> SearchResult | None:
         """Return what the job is told during a pause; None if it may search."""
-        own = self._by_job.get(preemptor.uid)
-        if own is not None and own.is_enforced and now < own.until:
+        if self.is_paused(preemptor, now):
+            own = self._by_job[preemptor.uid]
             # Whatever has woken it is looked at after the pause.
             self._by_job[preemptor.uid] = replace(own, restart_at=own.until)
             return SearchResult(message=own.message, retry_at=own.until)

@@ -26,7 +26,6 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.holds import Hold
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.state.assignments import Refused, Unschedulable
-from dra_scheduling.victims.actions import DELAYED
 from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, is_leaving
 from dra_scheduling.victims.settings import Prefer
@@ -181,7 +180,7 @@ class SpareSearch(LoopPart):
             if result.victims is not None:
                 # Only the binder may go past a budget or take claims from a group, for the real replacement.
                 return None if _needs_binder(result.victims) else result.victims
-            is_final &= not (result.searched or result.message.startswith(DELAYED))
+            is_final &= not (result.searched or result.is_delayed)
         if is_final and trial.is_conclusive:
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)
         return None

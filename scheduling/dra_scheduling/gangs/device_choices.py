@@ -6,7 +6,7 @@ Later alternatives of `firstAvailable` come up when earlier ones lack devices.
 """
 
 from collections import deque
-from collections.abc import Hashable, Iterator
+from collections.abc import Container, Hashable, Iterator
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted
 from dra_scheduling.allocation.allocator import written
@@ -14,6 +14,7 @@ from dra_scheduling.allocation.claim_query import ClaimQuery
 from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
 from dra_scheduling.allocation.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members, smallest
 from dra_scheduling.devices.ledger import Ledger
@@ -21,8 +22,9 @@ from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, NodePlacement, find_placement
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.rules import first_resource_refusal
+from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
 from dra_scheduling.gangs.partial_gang import PartialGang
+from dra_scheduling.model.ids import DeviceID
 
 Hidden = frozenset[tuple[DeviceCriteria | None, int]]
 """Devices by number, hidden from requests with these criteria, or with None from all."""
@@ -36,6 +38,16 @@ class _SmallerSpace(SearchSpace):
     def available(self, wish: DeviceCriteria) -> int:
         """Return the devices that the wish could be given now, without the hidden ones."""
         return super().available(wish) & ~sum({1 << number for of, number in self._hidden if of in {None, wish}})
+
+
+class _LimitedSpace(SearchSpace):
+    def __init__(self, pools: tuple[PoolOnNode, ...], ledger: Ledger, allowed: Container[DeviceID]) -> None:
+        super().__init__(pools, ledger)
+        self._allowed = sum(pool.among(allowed) << offset for offset, pool, _ in self.pools)
+
+    def available(self, wish: DeviceCriteria) -> int:
+        """Return those of the allowed devices that the wish could be given now."""
+        return super().available(wish) & self._allowed
 
 
 class _AllocatedHost(AllocatingNodeHost):
@@ -67,6 +79,25 @@ def placements_on(gang: PartialGang, pod_class: PodClass, node: str) -> Iterator
         is_new = allocated.allocations != first.allocated.allocations
         if is_new and first_resource_refusal(pod_class.resource_checks, host) is None:
             yield NodePlacement(first.need, allocated)
+
+
+def placement_with(
+    cluster: Cluster, pod_class: PodClass, node: str, allowed: Container[DeviceID]
+) -> NodePlacement | None:
+    """Return the pod's placement on the node with none but these devices; None if a rule refuses it."""
+    state = cluster.nodes.get(node)
+    if state is None or isinstance(need := pod_class.needs.on(state.offered, cluster.classes), Refusal):
+        return None
+    host = _AllocatedHost(pod_class, ClaimDevices(cluster.pools, cluster.ledger, cluster.classes), WHOLE_BUDGET)
+    allocated = None
+    if need.query is not None:
+        space = _LimitedSpace(cluster.pools.on_node(state.place), cluster.ledger, allowed)
+        if not isinstance(found := choose(need.query, space, WHOLE_BUDGET.share), Chosen):
+            return None
+        allocated = written(need.query, found, found.picks, space, node)
+    host.visit(state).result = allocated
+    refusal = first_refusal(pod_class.checks, state) or first_resource_refusal(pod_class.resource_checks, host)
+    return NodePlacement(need, allocated) if refusal is None else None
 
 
 def _choices(

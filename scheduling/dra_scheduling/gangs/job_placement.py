@@ -23,7 +23,7 @@ from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedula
 from dra_scheduling.topology.node_sets import NodeMask
 
 GANG_STEPS = 200_000
-"""For backtracking, about a second. Other jobs wait meanwhile."""
+"""For backtracking, about a second."""
 RESTARTS = 3
 MAY_HELP = ~(ClusterEvent.MEMBERS | ClusterEvent.SUPPLY | ClusterEvent.VICTIMS)
 

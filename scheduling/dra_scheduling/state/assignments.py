@@ -82,6 +82,8 @@ class Unschedulable(msgspec.Struct, frozen=True, kw_only=True, tag=True):
     message: str
     reasons: tuple[FoldedReason, ...]
     wake: ClusterEvent
+    is_delayed: bool = False
+    """Whether its search for victims was put off."""
 
 
 class Waiting(msgspec.Struct, frozen=True, kw_only=True, tag=True):

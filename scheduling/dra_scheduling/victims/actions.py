@@ -1,6 +1,6 @@
 """Tries consolidation, reclaim and preemption for a job, in KAI's order."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from math import inf
 
@@ -35,6 +35,8 @@ class SearchTurn(msgspec.Struct, frozen=True, kw_only=True):
 
     searched: Mapping[str, int] = {}
     jobs: int = 1
+    check: Callable[[], object] = never
+    """Is called between the steps of long loops, and may raise to end the search."""
 
 
 FIRST_TURN = SearchTurn()
@@ -52,6 +54,7 @@ class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     searched: dict[str, int] = {}
     steps: int = 0
     placements: int = 0
+    is_delayed: bool = False
 
 
 def find_victims(
@@ -150,6 +153,7 @@ class _Searches(msgspec.Struct):
         share = max(budget.steps // self.turn.jobs - self.steps, budget.steps // SMALLEST_PART)
         with cluster.statement() as statement:
             trials = Trials(cluster, statement, self.preemptor.pods, msgspec.structs.replace(budget, steps=limit))
+            trials.check = self.turn.check
             search = VictimSearch(
                 self.occupants,
                 self.preemptor,
@@ -201,5 +205,5 @@ def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
     if job.preemption_delay:
         start = max(job.created, min(pod.metadata.creation_timestamp for pod in preemptor.pods))
         if now < (end := seconds_of(start) + job.preemption_delay):
-            return SearchResult(message=DELAYED + time_of(end), retry_at=end)
+            return SearchResult(message=DELAYED + time_of(end), retry_at=end, is_delayed=True)
     return None

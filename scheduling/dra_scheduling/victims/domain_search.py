@@ -231,6 +231,7 @@ class DomainSearch:
 
     def _release(self, units: Iterable[Unit]) -> None:
         for unit in units:
+            self._trials.check()
             self._counted.add(unit)
             for bound in self._bounds:
                 bound.release(unit.occupants)

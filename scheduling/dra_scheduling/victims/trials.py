@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 from msgspec.structs import replace
 
+from dra_scheduling.allocation.deadline import never
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
@@ -39,6 +40,8 @@ class Trials:
         self.undecided = 0
         """How many placements ended without an answer, so that a failure proves nothing."""
         self.is_late = budget.is_late
+        self.check: Callable[[], object] = never
+        """May raise to end the search, where `is_late` would leave the victims half chosen."""
 
     @property
     def is_spent(self) -> bool:
@@ -62,10 +65,12 @@ class Trials:
         before, self._gone = self._gone, dict.fromkeys(victims)
         for one in before:
             if one not in self._gone:
+                self.check()
                 one.restore(self._statement)
                 self.steps += EVICTION_STEPS
         for one in self._gone:
             if one not in before:
+                self.check()
                 one.evict(self._statement)
                 self.steps += EVICTION_STEPS
         self._statement.unreserve_only(freed_group_claims(self._cluster, self._gone, self._pods))

@@ -1,9 +1,10 @@
 """Which domains are worth a search and in which order, and which units could make room there."""
 
 import heapq
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from itertools import groupby, islice
 
+from dra_scheduling.allocation.deadline import never
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.gangs.shortfall import terms_of_class
 from dra_scheduling.model.persistent_volumes import READ_WRITE_ONCE_POD, volume_claims
@@ -27,7 +28,10 @@ Domain = Collection[str]
 class Candidates:
     """The candidates of one job among the pods that have a tier."""
 
-    def __init__(self, occupants: Occupants, preemptor: Preemptor, rights: Rights) -> None:
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, rights: Rights, check: Callable[[], object] = never
+    ) -> None:
+        self._check = check
         self._occupants, self._cluster = occupants, occupants.cluster
         self._preemptor, self._tiers, self._rights = preemptor, rights.tiers, rights
         self.refused: list[tuple[Domain, Refusal]] = []
@@ -109,6 +113,7 @@ class Candidates:
         return (self._rights.rules_out(nodes, least) or least) if isinstance(least, Cost) else least
 
     def _least_cost(self, nodes: Domain) -> Cost | Refusal:
+        self._check()
         self.steps += COUNT_STEPS * len(nodes)
         bound, tiers = RoomBound(self._rooms[0], nodes), self._tiers
         pods = sorted(self._local(bound.nodes), key=lambda one: tiers[one.standing])
@@ -116,6 +121,7 @@ class Candidates:
             return least_of([*([self._costs.of_any(pods)] if pods else ()), *self._first_remote])
         paid: list[Occupant] = []
         for tier, group in groupby(pods, key=lambda one: tiers[one.standing]):
+            self._check()
             some = list(group)
             bound.release(some)
             paid += some if tier != FREE else ()

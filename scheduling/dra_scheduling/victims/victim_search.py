@@ -76,7 +76,7 @@ class VictimSearch:
         brake: bool = True,
     ) -> None:
         self._preemptor, self._rights, self._trials = preemptor, rights, trials
-        self._candidates = Candidates(occupants, preemptor, rights)
+        self._candidates = Candidates(occupants, preemptor, rights, trials.check)
         self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
         self._occupants, self._on, self._now = occupants, occupants.on, now
         self._budgets = Budgets(occupants)
@@ -154,7 +154,9 @@ class VictimSearch:
     def _begin(self, nodes: Domain) -> tuple[DomainSearch, list[Unit]]:
         """Return the search of a domain, and the units that may go, the first victim first."""
         bounds = self._candidates.bounds(nodes)
-        units = self._by_budgets(self._protections.unprotected(self._candidates.units(bounds[0].nodes)))
+        units = self._candidates.units(bounds[0].nodes)
+        self._trials.check()
+        units = self._by_budgets(self._protections.unprotected(units))
         if (tier := self._lone_tier) is not None:
             units = [unit for unit in units if not unit.is_gang or unit.tier < tier]
         self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2

@@ -26,6 +26,7 @@ from dra_bench import (
     job_binds,
     job_decisions,
     memory,
+    overload,
     page,
     planning,
     pod_rules,
@@ -33,6 +34,7 @@ from dra_bench import (
     queue_shares,
     searches,
     shard_costs,
+    small_pods,
     startup,
     sweeps,
     web_pages,
@@ -87,6 +89,8 @@ SECTIONS: Mapping[str, Section] = {
     "victim-decisions": Section(partial(job_decisions.measure, job_decisions.VICTIMS), job_decisions.table, SELECTABLE),
     "victim-binds": Section(job_binds.measure_reclaim, job_binds.reclaim_table, SELECTABLE),
     "repair-binds": Section(job_binds.measure_repair, job_binds.repair_table, SELECTABLE),
+    "small-pods": Section(small_pods.measure, small_pods.table, SELECTABLE),
+    "overload": Section(overload.measure, overload.table, SELECTABLE),
     UI: Section(web_pages.measure, web_pages.table, ("size",)),
 }
 ON_PAGE = (
@@ -178,8 +182,8 @@ def names(text: str) -> tuple[str, ...]:
 
 def row_patterns(text: str) -> tuple[str, ...]:
     """Return a comma list of names or shell patterns, each of which selects some row."""
-    decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS))
-    known = [*(one.name for one in WORKLOADS), *decided, *job_binds.GANG_ROWS]
+    decided = (one.name for one in (*job_decisions.GANGS, *job_decisions.VICTIMS, *small_pods.SEARCHES))
+    known = [*(one.name for one in WORKLOADS), *decided, *job_binds.GANG_ROWS, *overload.FLOODS]
     patterns = tuple(map(str.strip, text.split(",")))
     for pattern in patterns:
         if not any(is_chosen(name, [pattern]) for name in known):

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -32,10 +33,14 @@ MOST_ROUNDS = 12
 class VictimWorld(SilentReporter):
     """A leading scheduler whose BindRequests are written at once. Victims stay until the test removes them."""
 
-    def __init__(self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS) -> None:
+    def __init__(
+        self, objects: list[KubernetesObject], settings: SchedulerSettings = DEFAULT_SETTINGS, **ports: Any
+    ) -> None:
         self.now, self.in_vain = NOW, 0
         self.scheduler = Scheduler(
-            replace(settings, gpu=replace(settings.gpu, device_classes=gpu_resource().device_classes)), reporter=self
+            replace(settings, gpu=replace(settings.gpu, device_classes=gpu_resource().device_classes)),
+            reporter=self,
+            **ports,
         )
         self.objects: dict[tuple[type, str], KubernetesObject] = {}
         self.victims: list[str] = []

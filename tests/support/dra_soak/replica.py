@@ -7,12 +7,14 @@ import threading
 import traceback
 from collections import deque
 from collections.abc import Callable, Mapping
+from itertools import chain, repeat
 from random import Random
 from typing import Any, NoReturn
 
 import structlog
 
 from dra_operator.host import HOST, Host
+from dra_operator.roles.scheduler.background import PATIENCE_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
@@ -30,6 +32,8 @@ SLOW_TURN_SECONDS = 5.0
 GRACE_SECONDS = 30.0
 """After so long kubelet kills a process that was told to stop."""
 LOG_LINES = 2_000
+
+LONG_SEARCHES, LOST_COPIES, LONGEST_COPY_SECONDS = 0.15, 0.05, 5.0
 
 
 class Replica(Weather):
@@ -189,6 +193,19 @@ class _Life(Host):
 
     def cpu_seconds(self) -> float:
         return 0.0
+
+    def deadline(self, seconds: float) -> Callable[[], bool]:
+        """Searches take no time here, so dice say which of them use up the loop's patience."""
+        if seconds > PATIENCE_SECONDS or self._dice.random() > LONG_SEARCHES:
+            return lambda: False
+        answers = chain(repeat(False, self._dice.randrange(3)), repeat(True))  # noqa: FBT003  the answers themselves
+        return answers.__next__
+
+    def run_on_copy(self, work: Callable[[], Any], done: Callable[[Any], None]) -> Callable[[], None]:
+        """Search at once, and tell it late or never."""
+        result = None if self._dice.random() < LOST_COPIES else work()
+        self.loop.call_later(self._dice.uniform(0.0, LONGEST_COPY_SECONDS), done, result)
+        return lambda: None
 
     def new_id(self) -> str:
         return f"{self._dice.getrandbits(128):032x}"

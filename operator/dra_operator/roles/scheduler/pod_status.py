@@ -7,6 +7,7 @@ wait for a claim that is made from a template, is not written at once, and told 
 
 import asyncio
 import heapq
+import math
 from collections.abc import Callable, Container
 
 from dra_kube.api import STRATEGIC_PATCH, Api, Json
@@ -21,6 +22,7 @@ from dra_operator.pacing import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.messages import NOMINATED
+from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
@@ -36,8 +38,14 @@ CONDITION_PAUSES = Backoff(1.0, 60.0)
 EVENT_PAUSES = Backoff(10.0, 300.0)
 WRITES_PER_SECOND = 20.0
 WRITES_AT_ONCE = 50.0
+LONG_LINE, EVENTS_PER_SECOND = 200, 10.0
+_Tenant = tuple[str, str]
 
 _log = log("status")
+
+
+def _tenant_of(pod: Pod) -> _Tenant:
+    return pod.metadata.namespace, pod.metadata.labels.get(QUEUE_LABEL, "")
 
 
 class _Told:
@@ -80,7 +88,9 @@ class PodStatusWriter:
         self._clock = clock
         self._may_write = may_write
         self._told: dict[str, _Told] = {}
-        self._due: list[tuple[float, str]] = []
+        self._due: dict[_Tenant, list[tuple[float, str]]] = {}
+        """Tenants take turns, the one that was served last at the end: one with many pods holds up no other."""
+        self._event_buckets: dict[_Tenant, TokenBucket] = {}
         self._queued: set[str] = set()
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
@@ -149,27 +159,43 @@ class PodStatusWriter:
     async def run(self) -> None:
         """Write what is due, one after the other, until cancelled."""
         while True:
-            await self._until_due()
-            _, uid = heapq.heappop(self._due)
+            tenant = await self._until_due()
+            due = self._due[tenant] = self._due.pop(tenant)
+            _, uid = heapq.heappop(due)
             self._queued.discard(uid)
             told = self._told.get(uid)
             if told is not None and self._may_write():
                 await self._write(told)
 
-    async def _until_due(self) -> None:
+    async def _until_due(self) -> _Tenant:
         while True:
             self._wake.clear()
-            # What is settled meanwhile takes nothing from the rate.
-            while self._due and self._due[0][1] not in self._told:
-                self._queued.discard(heapq.heappop(self._due)[1])
-            pause = max(self._due[0][0] - self._clock(), self._bucket.wait()) if self._due else None
-            if pause is not None and pause <= 0 and self._bucket.take():
-                return
+            pause: float | None = self._bucket.wait()
+            if not pause:
+                tenant, pause = self._next_tenant()
+                if tenant is not None and self._bucket.take():
+                    return tenant
             try:
                 async with asyncio.timeout(pause):
                     await self._wake.wait()
             except TimeoutError:
                 pass
+
+    def _next_tenant(self) -> tuple[_Tenant | None, float | None]:
+        """Return the first tenant with a write that is due, else in how many seconds there is one."""
+        now, first = self._clock(), math.inf
+        for tenant, due in list(self._due.items()):
+            # What is settled meanwhile takes nothing from the rate.
+            while due and due[0][1] not in self._told:
+                self._queued.discard(heapq.heappop(due)[1])
+            if not due:
+                del self._due[tenant]
+                self._event_buckets.pop(tenant, None)
+            elif due[0][0] <= now:
+                return tenant, 0.0
+            else:
+                first = min(first, due[0][0])
+        return None, first - now if self._due else None
 
     def _tell(
         self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0, node: str = ""
@@ -203,12 +229,12 @@ class PodStatusWriter:
         uid = told.pod.metadata.uid
         if uid not in self._queued and not self._says_so(told):
             self._queued.add(uid)
-            heapq.heappush(self._due, (told.write_after, uid))
+            heapq.heappush(self._due.setdefault(_tenant_of(told.pod), []), (told.write_after, uid))
             self._wake.set()
 
     def _event(self, told: _Told, reason: str) -> None:
         now = self._clock()
-        if now < told.event_after:
+        if now < told.event_after or not self._has_event_left(_tenant_of(told.pod)):
             return
         told.events += 1
         told.event_after = now + EVENT_PAUSES.pause(told.events)
@@ -217,6 +243,14 @@ class PodStatusWriter:
                 regarding=Regarding.of(told.pod), severity=EventType.WARNING, reason=reason, message=told.message
             )
         )
+
+    def _has_event_left(self, tenant: _Tenant) -> bool:
+        """Keep a tenant with a long line of writes from using up the Events of all."""
+        if len(self._due.get(tenant, ())) < LONG_LINE:
+            return True
+        if tenant not in self._event_buckets:
+            self._event_buckets[tenant] = TokenBucket(rate=EVENTS_PER_SECOND, burst=1, clock=self._clock)
+        return self._event_buckets[tenant].take()
 
     def _cached(self, told: _Told) -> Pod | None:
         found = self._cache.get(Pod, told.pod.key)

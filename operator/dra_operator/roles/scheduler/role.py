@@ -12,6 +12,7 @@ from dra_operator.api_resources import DEVICE_USAGES, HOLD_SETS, POD_GROUPS
 from dra_operator.host import HOST, monotonic, wall_time
 from dra_operator.logs import log
 from dra_operator.pacing import Clock, LevelGate
+from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
 from dra_operator.roles.scheduler.default_queue_writer import DefaultQueueWriter
@@ -39,13 +40,12 @@ from dra_scheduling.basics.close_attributes import close_attributes_named
 from dra_scheduling.charges.gpu_setting import gpu_named
 from dra_scheduling.cycle.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, SearchEnded, WriteResult
 from dra_scheduling.cycle.loop import SchedulingLoop
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.cycle.timers import ClockDeadlines, SearchDeadlines
 from dra_scheduling.jobs.membership import Grouping
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.device_usage import DeviceUsage
@@ -108,7 +108,8 @@ class SchedulerRole:
         # What others make may be talked about; making it beside them would give every pod two nodes.
         groups = frozenset((OWN_GROUP,)) if settings.nodeclaims.creates else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
-        loop = _loop(_loop_settings(settings, groups, served), ClockDeadlines(clock), self._recording)
+        self._background = CopyBackground(self._search_ended)
+        loop = _loop(_loop_settings(settings, groups, served), self._background, self._recording)
         shard = settings.own_shard
         record = USAGE_NAME if shard is None else shard.record_name
         self._queues = QueueWriter(
@@ -145,7 +146,11 @@ class SchedulerRole:
         )
         self._usage_sampler = DeviceUsageSampler(loop.cluster, self._deliver_usage)
         self._is_loaded = False
-        line = LineSampler(loop.cluster, settings.reservation_seconds)
+        line = LineSampler(
+            loop.cluster,
+            settings.reservation_seconds,
+            background=self._background if settings.background_searches else None,
+        )
         self._group_sampler = GroupSampler(loop.cluster, partial(self._call, self._groups.submit), line, shard)
         self._fault_sampler = FaultSampler(loop.cluster, partial(self._call, recorder.tell))
         self._thread = SchedulingThread(
@@ -229,6 +234,7 @@ class SchedulerRole:
         binds = asyncio.create_task(self._plain.finish(seconds))
         self._thread.inbox.put(Stop())
         await HOST.get().join_thread(self._thread, seconds)
+        self._background.stop()
         has_ended, _, _ = await asyncio.gather(binds, self._holds.finish(seconds), self._usage.finish(seconds))
         is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
         self._leadership.may_hand_over = has_ended and is_revoked
@@ -324,6 +330,9 @@ class SchedulerRole:
         if not self._loop.is_closed():
             self._loop.call_soon_threadsafe(function, *arguments)
 
+    def _search_ended(self, event: SearchEnded) -> None:
+        self._thread.inbox.put(event)
+
     def _bind_request_written(self, pod: Pod, result: WriteResult) -> None:
         self._thread.inbox.put(BindRequestWrite(pod.key, pod.metadata.uid, result))
 
@@ -342,12 +351,14 @@ class SchedulerRole:
         self._status.refused(pod, UNWRITTEN, message)
 
 
-def _loop(settings: SchedulerSettings, deadlines: SearchDeadlines, sink: Sink | None) -> SchedulingLoop:
-    reporter = MetricsReporter()
+def _loop(settings: SchedulerSettings, background: CopyBackground, sink: Sink | None) -> SchedulingLoop:
+    reporter, deadlines = MetricsReporter(), HostDeadlines()
     if sink is None:
-        return Scheduler(settings, deadlines=deadlines, reporter=reporter)
+        return Scheduler(settings, deadlines=deadlines, reporter=reporter, background=background)
     recorded = RecordedDeadlines(deadlines)
-    return RecordedScheduler(Scheduler(settings, deadlines=recorded, reporter=reporter), recorded, sink)
+    return RecordedScheduler(
+        Scheduler(settings, deadlines=recorded, reporter=reporter, background=background), recorded, sink
+    )
 
 
 def _loop_settings(
@@ -370,6 +381,7 @@ def _loop_settings(
         republish_seconds=settings.republish_timeout_seconds,
         cycle_pods=settings.cycle_pods,
         cache_seconds=CACHE_SECONDS,
+        patience_seconds=PATIENCE_SECONDS if settings.background_searches else None,
         profile=settings.scoring,
         close_attributes=close_attributes_named(settings.close_attributes),
         # Without the CRD nobody could create the groups that pods would wait for.

@@ -9,7 +9,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import cluster_of
 from dra_operator.roles.scheduler.group_sampler import GroupSampler
-from dra_operator.roles.scheduler.line_sampler import FIRST_SECONDS, MOST_TOLD, ROUND_SECONDS, LineSampler
+from dra_operator.roles.scheduler.line_sampler import FEW_PODS, FIRST_SECONDS, MOST_TOLD, ROUND_SECONDS, LineSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.group_reports import kubernetes_conditions, pod_group_status
 from dra_scheduling.cycle.line_places import line_condition, stored_place
@@ -32,8 +32,8 @@ class StoredLine:
         self.written: list[str] = []
         self.restart(cpu_step)
 
-    def restart(self, cpu_step: float = 0.0) -> None:
-        line = LineSampler(self.cluster, DEFAULT_WAIT, count(0.0, cpu_step).__next__)
+    def restart(self, cpu_step: float = 0.0, background=None) -> None:
+        line = LineSampler(self.cluster, DEFAULT_WAIT, count(0.0, cpu_step).__next__, background)
         self.sampler = GroupSampler(self.cluster, self._store, line)
         for name in self.names:
             self.cluster.jobs.group_watchers[-1](JobKey("default", name))
@@ -106,3 +106,25 @@ def test_rounds_that_take_long_are_rare() -> None:
         line.run(FIRST_SECONDS)
 
     assert (quick.next, slow.next) == (FIRST_SECONDS + ROUND_SECONDS, FIRST_SECONDS + 100)
+
+
+class HeldBackground:
+    """Runs the work at once, and ends when the test says so."""
+
+    def __init__(self) -> None:
+        self.is_idle = True
+
+    def run(self, work, done) -> bool:
+        self.is_idle, self.result, self.done = False, work(), done
+        return True
+
+
+def test_the_round_of_a_long_line_comes_from_the_background() -> None:
+    line, background = StoredLine(FEW_PODS), HeldBackground()
+    line.restart(background=background)
+    line.run(0)
+
+    assert line.run(FIRST_SECONDS) == line.run(FIRST_SECONDS + 2) == []
+    background.done(background.result)
+
+    assert len(line.run(FIRST_SECONDS + 4)) == FEW_PODS

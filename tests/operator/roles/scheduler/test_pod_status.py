@@ -239,3 +239,15 @@ async def test_a_pod_over_the_limit_of_its_queue_asks_no_autoscaler_for_a_node(w
     await world.decide(Unschedulable(pod=pod("p"), message="3 > 2", reasons=(reason,), wake=ClusterEvent.CHARGES))
 
     assert [one["reason"] for one in world.conditions()] == ["OverLimit"]
+
+
+async def test_a_namespace_with_very_many_pods_holds_up_no_other() -> None:
+    world = World()
+    for number in range(1_000):
+        many = pod(f"f{number}")
+        many = msgspec.structs.replace(many, metadata=msgspec.structs.replace(many.metadata, namespace="flood"))
+        world.status.decided(refused(value=many))
+
+    await world.decide(refused())
+
+    assert (len(world.conditions()), world.event_counts()) == (1, [1])

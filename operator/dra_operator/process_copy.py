@@ -1,0 +1,88 @@
+"""Runs a function in a forked copy of the process, which is a snapshot of everything that costs only milliseconds.
+
+Only the forking thread lives on in the copy. So the function must be pure: no log, no metric, no lock, no I/O.
+"""
+
+import gc
+import os
+import pickle
+import signal
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Generic, NoReturn, TypeVar
+
+T = TypeVar("T")
+
+LONGEST_SECONDS = 60
+MEMORY_LIMITS = Path("/sys/fs/cgroup/memory.max"), Path("/sys/fs/cgroup/memory/memory.limit_in_bytes")
+OWN_MEMORY = Path("/proc/self/statm")
+
+
+def has_memory_for_copy(limits: tuple[Path, ...] = MEMORY_LIMITS) -> bool:
+    """Whether the container's limit would hold even if the copy came to share no page with the process."""
+    for path in limits:
+        with suppress(OSError, ValueError):
+            return int(path.read_text()) >= 2 * int(OWN_MEMORY.read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    return True
+
+
+class ProcessCopy(Generic[T]):
+    """Calls `done` once, from a thread of its own: with the result, or None if the copy has failed or was killed.
+
+    Raises `OSError` if there is no copy to be had.
+    """
+
+    def __init__(self, work: Callable[[], T], done: Callable[[T | None], None], seconds: int = LONGEST_SECONDS) -> None:
+        reading, writing = os.pipe()
+        try:
+            self.pid = os.fork()
+            if not self.pid:
+                _run(work, writing, seconds)
+        except OSError:
+            os.close(reading)
+            raise
+        finally:
+            os.close(writing)
+        self._lock, self._has_ended = threading.Lock(), False
+        threading.Thread(target=self._wait, args=(reading, done), name="process copy", daemon=True).start()
+
+    def kill(self) -> None:
+        """End the copy if it still runs."""
+        with self._lock:
+            if not self._has_ended:
+                os.kill(self.pid, signal.SIGKILL)
+
+    def _wait(self, reading: int, done: Callable[[T | None], None]) -> None:
+        result: T | None = None
+        try:
+            with os.fdopen(reading, "rb") as pipe:
+                data = pipe.read()
+            # Once it is waited for, its number may be another process's.
+            with self._lock:
+                self._has_ended = True
+            if not os.waitpid(self.pid, 0)[1]:
+                result = pickle.loads(data)  # noqa: S301  written by this program, to a pipe of its own
+        finally:
+            done(result)
+
+
+def _run(work: Callable[[], object], writing: int, seconds: int) -> NoReturn:
+    """Be the copy. Without its parent it ends at the write, or at the alarm."""
+    status = 1
+    try:
+        signal.set_wakeup_fd(-1)
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGALRM):
+            signal.signal(number, signal.SIG_DFL)
+        signal.alarm(seconds)
+        # The parent's connections must end when it closes them, and its garbage must not be finalized twice.
+        for descriptor in {int(one.name) for one in Path("/dev/fd").iterdir()} - {writing}:
+            with suppress(OSError):
+                os.close(descriptor)
+        gc.freeze()
+        with os.fdopen(writing, "wb") as pipe:
+            pipe.write(pickle.dumps(work()))
+        status = 0
+    finally:
+        os._exit(status)

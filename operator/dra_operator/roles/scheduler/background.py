@@ -1,0 +1,75 @@
+"""Runs the loop's long searches and the forecast of the line on a copy of the process, one at a time."""
+
+import threading
+from collections.abc import Callable
+from typing import TypeVar
+
+from dra_operator.host import HOST
+from dra_operator.logs import log
+from dra_operator.metrics import BACKGROUND_SEARCHES
+from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.cycle.events import SearchEnded
+from dra_scheduling.cycle.search_findings import SearchFinding
+
+T = TypeVar("T")
+
+PATIENCE_SECONDS = 0.04
+"""The CPU time that one search may take on the scheduling thread."""
+
+_log = log("cycle")
+
+
+class HostDeadlines:
+    """The loop's `SearchDeadlines`."""
+
+    def start(self, seconds: float) -> IsLate:
+        """Return a function that says whether the thread has worked for so many seconds since."""
+        return HOST.get().deadline(seconds)
+
+
+class CopyBackground:
+    """The loop's `Background`. To be called from the scheduling thread; `ended` is called from any."""
+
+    def __init__(self, ended: Callable[[SearchEnded], None]) -> None:
+        self._ended = ended
+        self._kill: Callable[[], None] | None = None
+        self._has_ended: threading.Event | None = None
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no copy runs."""
+        return self._has_ended is None or self._has_ended.is_set()
+
+    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+        """Run a search. A forecast gives way to it."""
+
+        def done(finding: SearchFinding | None) -> None:
+            BACKGROUND_SEARCHES.labels("failed" if finding is None else "finished").inc()
+            self._ended(SearchEnded(number, finding))
+
+        if not self.run(search, done):
+            BACKGROUND_SEARCHES.labels("refused").inc()
+            self._ended(SearchEnded(number, None))
+
+    def run(self, work: Callable[[], T], done: Callable[[T | None], None]) -> bool:
+        """Run the work in place of what runs; return False, and never call `done`, if no copy can be had."""
+        self.stop()
+        own = self._has_ended = threading.Event()
+
+        def ended(result: T | None) -> None:
+            done(result)
+            own.set()
+
+        try:
+            self._kill = HOST.get().run_on_copy(work, ended)
+        except OSError as error:
+            own.set()
+            _log.warning("a long search holds up other pods, since it cannot run in the background", error=str(error))
+            return False
+        return True
+
+    def stop(self) -> None:
+        """End the copy, if one runs."""
+        kill, self._kill = self._kill, None
+        if kill is not None:
+            kill()

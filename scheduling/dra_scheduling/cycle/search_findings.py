@@ -1,0 +1,63 @@
+"""What a search in the background has found. Findings are proposals, and name pods by UID."""
+
+from typing import Literal
+
+from msgspec import field
+
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.ids import DeviceID
+from dra_scheduling.provisioning.provisioning_result import ProvisioningResult
+from dra_scheduling.victims.units import Tier
+
+
+class FoundPlace(Value, frozen=True):
+    """The node and the devices of one pod."""
+
+    uid: str
+    node: str
+    devices: tuple[DeviceID, ...]
+
+
+class FoundRefusal(Value, frozen=True):
+    """The outcome of a pod that has no place. `kind` is the name of its type."""
+
+    uid: str
+    kind: Literal["Unschedulable", "Waiting", "OutOfBudget"]
+    message: str
+    reasons: tuple[FoldedReason, ...]
+    wake: ClusterEvent
+
+
+class FoundUnit(Value, frozen=True):
+    """Victims that go together."""
+
+    uids: tuple[str, ...]
+    tier: Tier
+    is_surplus: bool
+
+
+class FoundVictims(Value, frozen=True, kw_only=True):
+    """The result of a search for victims; without `places` there are none. `pods_on` digests the pods of each node."""
+
+    places: tuple[FoundPlace, ...] = ()
+    reason: str = ""
+    units: tuple[FoundUnit, ...] = ()
+    violating: tuple[str, ...] = ()
+    spared: dict[str, int] = field(default_factory=dict)
+    pods_on: dict[str, str] = field(default_factory=dict)
+    message: str = ""
+    retry_at: float | None = None
+    searched: dict[str, int] = field(default_factory=dict)
+    steps: int = 0
+    is_delayed: bool = False
+
+
+class SearchFinding(Value, frozen=True, kw_only=True):
+    """The places of a job, its refusals and victims, or a plan. `basis` digests what no rule would check again."""
+
+    basis: str
+    places: tuple[FoundPlace, ...] = ()
+    refusals: tuple[FoundRefusal, ...] = ()
+    victims: FoundVictims | None = None
+    plan: ProvisioningResult | None = None

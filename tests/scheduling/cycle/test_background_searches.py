@@ -1,0 +1,283 @@
+"""Long searches leave the loop: others are decided meanwhile, and what was found is checked before it counts."""
+
+from collections.abc import Callable
+from itertools import chain, repeat
+
+import pytest
+
+from dra_builders.gpu_worlds import members, racks
+from dra_builders.shorthand import Json
+from dra_cases.call_counts import calls_of
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
+from dra_cases.victim_fleets import full, with_gangs
+from dra_cases.victim_worlds import VictimWorld
+from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
+from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.record import event_line, header_line, read_header, read_line
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.search_findings import SearchFinding
+from dra_scheduling.model.pods import Node, Pod
+
+PATIENCE = 0.04
+
+
+class BackgroundWorld(VictimWorld):
+    """A search is long once it has looked at the clock so often. Its finding comes when the test says so."""
+
+    def __init__(self, world: Json, readings: int = 10, plan: PlanSettings | None = None) -> None:
+        self.searches = Searches()
+        self.ports = {"deadlines": Readings(readings), "background": self.searches}
+        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **self.ports)
+
+    def add(self, **pods: Json) -> None:
+        self.put(*objects({"pods": pods}))
+        self.run()
+
+    def finish(self, *, is_lost: bool = False) -> list:
+        """Deliver the finding as a recording would have it."""
+        number, search = self.searches.started.pop()
+        event = SearchEnded(number, None if is_lost else search)
+        self.scheduler.observe(read_line(event_line(event, self.now)).content, self.now)
+        return self.run()
+
+    def gang(self) -> dict[str, str]:
+        return {name: node for name, node in self.placed.items() if name[0] in "ab"}
+
+
+class Readings:
+    def __init__(self, readings: int) -> None:
+        self.readings = readings
+
+    def start(self, seconds: float) -> Callable[[], bool]:
+        return chain([False] * self.readings, repeat(seconds <= PATIENCE)).__next__
+
+
+class Searches:
+    def __init__(self) -> None:
+        self.started: list[tuple[int, SearchFinding | None]] = []
+        self.is_run = True
+
+    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+        assert not self.started, "two searches at a time"
+        self.started.append((number, search() if self.is_run else None))
+
+
+def tight_gang(priority: int = 0, fleet: str = "8:r0 8:r0 8:r0 8:r0") -> Json:
+    """Return a gang that packs into one rack in only one way."""
+    pods = {name: members({"are": size, "priority": priority}) for name, size in (("a", "4x3"), ("b", "4x5"))}
+    group = {"min": 8, "required": "rack", "spec": {"priorityClassName": "own"}}
+    return {**racks(fleet), "priorities": {"own": priority}, "groups": {"g": group}, "pods": pods}
+
+
+def searching(world: Json, **more: object) -> BackgroundWorld:
+    made = BackgroundWorld(world, **more)
+    made.run()
+    assert (len(made.searches.started), made.requests, made.says) == (1, {}, {})
+    return made
+
+
+HARD = {"gang": hard_gang(16), "victims": with_gangs(full(16), 1, 8), "devices": dominoes(2)}
+
+
+@pytest.mark.parametrize("name", HARD)
+def test_a_small_pod_is_placed_after_a_bounded_part_of_a_hard_search(name: str) -> None:
+    # The first selector of a process builds the parser.
+    BackgroundWorld({"nodes": {"n": {"gpus": 1}}, "pods": {"p": {"gpus": 1}}}).run()
+    world = BackgroundWorld(HARD[name], readings=3)
+    world.searches.is_run = False
+    world.put(*objects({"pods": {"small": {"cpu": "100m", "queue": "own"}}}))
+
+    calls = calls_of(world.run)
+
+    assert (list(world.placed), len(world.searches.started)) == (["small"], 1)
+    assert calls < 400_000
+
+
+def test_a_gang_gets_the_places_that_were_found_under_a_stream_of_small_pods() -> None:
+    world = searching(tight_gang())
+    for number in range(20):
+        world.add(**{f"s{number}": {"cpu": "100m"}})
+    assert len(world.placed) == 20
+
+    world.finish()
+
+    assert (len(world.gang()), world.searches.started) == (8, [])
+    world.assert_consistent()
+
+
+def test_a_device_that_was_taken_meanwhile_is_not_given_twice() -> None:
+    world = searching(tight_gang())
+    world.add(small={"gpus": 1})
+
+    world.finish()
+    while world.searches.started:
+        world.finish()
+
+    assert list(world.placed) == ["small"]
+    assert "does not fit" in world.says["a-00"]
+
+
+def test_a_gang_whose_finding_was_spoiled_is_not_passed_again() -> None:
+    world = searching(tight_gang(fleet="8:r0 8:r0 8:r0 8:r0 8:r1 8:r1 8:r1 8:r1"))
+    (rack,) = {int(one.node[1:]) // 4 for one in world.searches.started[0][1].places}
+    world.add(first={"gpus": 1, "selector": {"t/rack": f"r{rack}"}})
+    world.finish()
+
+    world.add(second={"gpus": 1, "selector": {"t/rack": f"r{1 - rack}"}})
+    assert list(world.placed) == ["first"]
+    world.finish()
+
+    assert len(world.gang()) == 8
+    assert "second" in world.says
+
+
+def test_a_lower_priority_waits_only_for_devices_that_the_gang_could_use() -> None:
+    said = tight_gang(priority=10)
+    said["nodes"]["other"] = {"gpus": 1, "labels": {"own": "x"}}
+    rack = {"selector": {"t/rack": "r0"}}
+    said["pods"] = {name: pods | rack for name, pods in said["pods"].items()}
+    world = searching(said)
+
+    world.add(low={"gpus": 1, **rack}, plain={}, spare={"gpus": 1, "selector": {"own": "x"}})
+    assert (sorted(world.placed), world.says) == (["plain", "spare"], {})
+    world.finish()
+
+    assert (len(world.gang()), list(world.says)) == (8, ["low"])
+
+
+def test_a_queue_above_its_share_does_not_pass_one_within_its_quota() -> None:
+    said = tight_gang() | {"quotas": {"own": 32, "other": 0}}
+    said["groups"]["g"]["queue"] = "own"
+    world = searching(said)
+
+    world.add(low={"gpus": 1, "queue": "other"})
+    world.finish()
+
+    assert (len(world.gang()), "low" in world.placed) == (8, False)
+
+
+def test_a_node_that_has_left_the_rack_is_not_used() -> None:
+    world = searching(tight_gang())
+    world.put(*(one for one in objects(racks("8:r1")) if isinstance(one, Node)))
+
+    while world.searches.started:
+        world.finish()
+
+    assert not world.placed
+
+
+def test_room_that_was_freed_during_a_search_in_vain_is_used() -> None:
+    said = tight_gang()
+    said["pods"]["old"] = {"gpus": 1, "runs": "n0", "by": "plugin"}
+    said["nodes"] |= racks("8:r0", served_by="plugin")["nodes"]
+    world = searching(said, readings=0)
+    world.remove(Pod, "old")
+
+    world.finish()
+    world.run(2)
+    while world.searches.started:
+        world.finish()
+
+    assert len(world.gang()) == 8
+
+
+def test_a_search_whose_copy_is_lost_is_done_in_the_loop() -> None:
+    world = searching(tight_gang())
+
+    world.finish(is_lost=True)
+
+    assert (len(world.gang()), world.searches.started) == (8, [])
+
+
+def test_a_gang_that_falls_apart_during_its_search_leaves_no_search_behind() -> None:
+    world = searching(tight_gang(priority=10))
+    world.add(low={"gpus": 1})
+    for name in [name for kind, name in world.objects if kind is Pod and name not in {"a-00", "low"}]:
+        world.remove(Pod, name)
+
+    world.finish()
+
+    assert (list(world.placed), world.scheduler.state.background.searches) == (["low"], ())
+
+
+def test_a_finding_of_an_earlier_term_is_ignored() -> None:
+    world = searching(tight_gang())
+    earlier = world.searches.started.pop()
+    for is_leading in (False, True):
+        world.scheduler.observe(LeadershipChanged(is_leading=is_leading), world.now)
+    world.run()
+
+    world.scheduler.observe(SearchEnded(*earlier), world.now)
+    world.run()
+    assert not world.placed
+    world.finish()
+    assert len(world.gang()) == 8
+
+
+def test_a_loop_that_goes_on_from_a_snapshot_takes_the_finding() -> None:
+    world = searching(tight_gang())
+    header = read_header(header_line(world.scheduler.settings, world.scheduler.state))
+    world.scheduler = Scheduler(header.settings, objects=world.objects.values(), state=header.state, **world.ports)
+
+    world.finish()
+
+    assert (len(world.gang()), world.searches.started) == (8, [])
+
+
+def reclaiming() -> tuple[BackgroundWorld, list[str]]:
+    """Return a world that searches victims on one of two nodes, and those that it is going to find."""
+    said = full(2) | {"groups": {"g": {"min": 2, "queue": "own"}}}
+    said["pods"] |= {"a": {"count": 2, "gpus": 2, "group": "g"}}
+    world = searching(said, readings=4)
+    return world, [uid for unit in world.searches.started[0][1].victims.units for uid in unit.uids]
+
+
+def test_victims_that_were_found_in_the_background_are_evicted() -> None:
+    world, found = reclaiming()
+
+    world.finish()
+
+    assert (sorted(world.victims), len(found)) == (sorted(found), 4)
+
+
+def test_a_victim_that_is_protected_by_now_stays() -> None:
+    world, found = reclaiming()
+    pod = full(2)["pods"][found[0]] | {"is": "non-preemptible"}
+    world.put(*(one for one in objects({"pods": {found[0]: pod}}) if isinstance(one, Pod)))
+
+    for _ in range(4):
+        world.finish() if world.searches.started else world.run(2)
+
+    assert (len(world.victims), found[0] in world.victims) == (4, False)
+
+
+def test_fewer_victims_go_if_another_pod_has_left_their_node() -> None:
+    world, found = reclaiming()
+    leaving = next(name for name in full(2)["pods"] if name[:5] == found[0][:5] and name not in found)
+    world.remove(Pod, leaving)
+    world.finish_evictions()
+
+    while world.searches.started:
+        world.finish()
+
+    assert len(world.victims) == 3
+
+
+@pytest.mark.parametrize("deleted", [(), ("p0",)])
+def test_small_pods_are_placed_during_a_plan_which_names_only_pods_that_are_left(deleted: tuple[str, ...]) -> None:
+    world = BackgroundWorld(many_new_nodes(4) | {"nodes": {"n": {}}}, plan=PlanSettings())
+    world.run()
+    world.run(1.5)
+    assert len(world.searches.started) == 1
+
+    world.add(small={"cpu": "100m"})
+    for name in deleted:
+        world.remove(Pod, name)
+    assert list(world.placed) == ["small"]
+
+    decisions = world.finish() + (world.finish() if deleted else [])
+    orders = [order for one in decisions for order in one.node_claims]
+    nominated = {one.pod.metadata.name for order in orders for one in order.nominated}
+    assert nominated == {f"p{number}" for number in range(8)} - set(deleted)

@@ -1,0 +1,139 @@
+"""How long new small pods wait while the scheduler searches hard for another job."""
+
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from dra_bench.clock import milliseconds
+from dra_bench.report import Say, Table, is_chosen
+from dra_bench.timed_turns import TimedTurns, percentile
+from dra_builders.shorthand import Json
+from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes, timed_line
+from dra_cases.victim_fleets import full, impossible_gang, scattered, with_gangs
+from dra_operator.roles.scheduler.line_sampler import LineSampler
+from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.model.pods import Pod
+
+NODES = 500
+PODS_A_SECOND, MOST_SECONDS, LIFE_SECONDS = 50, 12, 1.0
+SPARE = {"nodes": {"spare": {"cpu": 64}}}
+
+
+class HardSearch(msgspec.Struct, frozen=True):
+    """A world by its number of nodes. Its pending pods arrive first."""
+
+    name: str
+    world: Callable[[int], Json]
+    small: Json = msgspec.field(default_factory=lambda: {"cpu": "100m"})
+
+
+class Waited(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
+    """Seconds that the small pods waited which arrived during the search, and that the search took."""
+
+    search: str
+    in_background: bool
+    pods: int
+    median: float
+    p99: float
+    seconds: float
+    placed: int
+
+
+SEARCHES = (
+    HardSearch("hard-gang", hard_gang, {"gpus": 1}),
+    HardSearch("gang-reclaims-half", lambda nodes: with_gangs(full(nodes), 1, nodes // 2)),
+    HardSearch("gang-without-victims", impossible_gang),
+    HardSearch("gangs-move-pods", lambda nodes: scattered(nodes, max(nodes * 41 // 500, 1))),
+    HardSearch("hard-claim", dominoes),
+    HardSearch("plan", many_new_nodes),
+    HardSearch("forecast", timed_line),
+)
+
+
+def measure(say: Say, rows: Sequence[str] = (), size: int = NODES) -> list[Waited]:
+    """Measure each search without and with the background."""
+    found = []
+    for search in (one for one in SEARCHES if is_chosen(one.name, rows)):
+        found += [run(search, size, in_background=in_background) for in_background in (False, True)]
+        say(f"{search.name}: p99 of {found[-1].p99:.3f} s")
+    return found
+
+
+def run(search: HardSearch, nodes: int, *, in_background: bool) -> Waited:
+    """Let small pods come and go from the arrival of the hard jobs until these are decided."""
+    world = search.world(nodes)
+    there = objects_of(world, SPARE)
+    hard = [one for one in there if isinstance(one, Pod) and not one.spec.node_name]
+    names = {one.metadata.name for one in hard}
+    others = (one for one in there if not (isinstance(one, Pod) and one.metadata.name in names))
+    turns = TimedTurns(others, in_background=in_background, plans="types" in world)
+    said = {**search.small, "queue": "own"} if "quotas" in world else search.small
+    small = {f"s{number}": objects({"pods": {f"s{number}": said}}) for number in range(PODS_A_SECOND * MOST_SECONDS)}
+    with turns.as_host():
+        _warm_up(turns, said)
+        began = turns.monotonic()
+        turns.arrive(began, hard)
+        is_done: Callable[[], bool] = lambda: turns.decided.keys() >= names  # noqa: E731  one row has another
+        if search.name == "forecast":
+            turns.run_until(is_done)
+            began, is_done = _start_forecast(turns, hard, in_background=in_background)
+        for number, some in enumerate(small.values()):
+            turns.arrive(began + number / PODS_A_SECOND, some)
+            turns.remove_when_decided(began + number / PODS_A_SECOND + LIFE_SECONDS, some)
+        turns.run_until(is_done)
+        ended = turns.monotonic()
+        during = [name for name in small if turns.arrived[name] <= ended]
+        turns.run_until(lambda: all(name in turns.decided for name in reversed(during)))
+    waits = turns.waits(during)
+    return Waited(
+        search=search.name,
+        in_background=in_background,
+        pods=len(waits),
+        median=percentile(waits, 0.5),
+        p99=percentile(waits, 0.99),
+        seconds=ended - began,
+        placed=len(names & turns.placed),
+    )
+
+
+def _warm_up(turns: TimedTurns, small: Json) -> None:
+    """Decide a small pod and one that never fits, as any scheduler has that has run for a while."""
+    pods = {"first": small, "large": {**small, "cpu": 9_999}}
+    made = objects({"pods": pods})
+    turns.arrive(turns.monotonic(), made)
+    turns.run_until(lambda: turns.decided.keys() >= pods.keys())
+    for value in made:
+        turns.thread.removed(value)
+
+
+def _start_forecast(turns: TimedTurns, pods: Sequence[Pod], *, in_background: bool) -> tuple[float, Callable[[], bool]]:
+    cluster = turns.scheduler.cluster
+    line = LineSampler(cluster, DEFAULT_WAIT, background=turns.background if in_background else None)
+    for pod in pods:
+        line.note(cluster.jobs.job_of(pod).key, turns.monotonic(), is_waiting=True)
+
+    def sample(now: float) -> float:
+        line.run(now)
+        return line.due
+
+    turns.sample = sample
+    return line.due, lambda: any(line.told.values())
+
+
+def table(results: Sequence[Waited]) -> Table:
+    """Return one row a search."""
+    columns = ("search", "small pods", "median, ms", "p99, ms", "search, s", "in the loop: p99, ms", "search, s ")
+    rows = (
+        (
+            one.search,
+            f"{one.pods:,}",
+            milliseconds(one.median * 1e3),
+            milliseconds(one.p99 * 1e3),
+            f"{one.seconds:.1f}",
+            milliseconds(plain.p99 * 1e3),
+            f"{plain.seconds:.1f}",
+        )
+        for plain, one in zip(results[::2], results[1::2], strict=True)
+    )
+    return Table(columns, tuple(rows))
