@@ -1,5 +1,6 @@
 """Where the API server keeps objects: the paths of a resource, and what a path names."""
 
+from functools import lru_cache
 from typing import NamedTuple
 
 import msgspec
@@ -61,6 +62,7 @@ class Target(NamedTuple):
     object: str
 
     @classmethod
+    @lru_cache(maxsize=256)
     def of(cls, path: str) -> "Target":
         """Return what a path such as `/api/v1/nodes/n` names; a query is ignored."""
         parts = path.partition("?")[0].strip("/").split("/")

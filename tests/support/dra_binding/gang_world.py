@@ -1,8 +1,6 @@
 """Binds side by side: the role's own slots and wake-ups over the server in memory, in virtual time."""
 
 import asyncio
-import selectors
-from collections.abc import Callable
 
 from msgspec.structs import replace
 
@@ -17,33 +15,9 @@ from dra_scheduling.model.bindrequests import BindGang, BindRequest, Victim
 from dra_scheduling.model.pods import Pod
 from dra_simulator.testing.faults import Crash
 from dra_simulator.testing.server import InMemoryClock
+from dra_soak.virtual_loop import VirtualLoop
 
 LONGEST_RUN = 3600.0
-
-
-class _Idle(selectors.SelectSelector):
-    """Lets time pass where an event loop would wait."""
-
-    def __init__(self, clock: InMemoryClock, each_turn: Callable[[], bool]) -> None:
-        super().__init__()
-        self._clock = clock
-        self._each_turn = each_turn
-
-    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        if not self._each_turn():
-            assert timeout is not None, "deadlock: every task waits for another"
-            self._clock.seconds += timeout
-            assert self._clock.seconds < LONGEST_RUN, "the binds do not end"
-        return []
-
-
-class _VirtualLoop(asyncio.SelectorEventLoop):
-    def __init__(self, clock: InMemoryClock, each_turn: Callable[[], bool]) -> None:
-        self._virtual = clock
-        super().__init__(_Idle(clock, each_turn))
-
-    def time(self) -> float:
-        return self._virtual.seconds
 
 
 class _SlotClock:
@@ -60,12 +34,16 @@ class _Process:
         self._hub, self._slots, self._turns, self._barriers = ChangeHub(), Slots(slots), Turns(), Barriers()
         self._told = len(world.server.changes)
         self._tasks: dict[str, asyncio.Task[None]] = {}
-        self._loop = _VirtualLoop(world.server.clock, self._tell_changes)
+        self._loop = VirtualLoop(world.server.clock.seconds)
+        self._loop.before_waiting, self._loop.time_passed = self._tell_changes, self._set_clock
         self.has_crashed = False
 
     def run(self) -> None:
-        with asyncio.Runner(loop_factory=lambda: self._loop) as runner:
-            runner.run(self._until_rest())
+        self._loop.run(self._until_rest())
+
+    def _set_clock(self) -> None:
+        self._world.server.clock.seconds = self._loop.time()
+        assert self._loop.time() < LONGEST_RUN, "the binds do not end"
 
     async def _until_rest(self) -> None:
         server = self._world.server
@@ -84,12 +62,11 @@ class _Process:
             if not one.has_ended and one.metadata.uid not in self._tasks:
                 self._tasks[one.metadata.uid] = asyncio.create_task(self._bind(one))
 
-    def _tell_changes(self) -> bool:
+    def _tell_changes(self) -> None:
         news = self._world.server.changes[self._told :]
         self._told += len(news)
         for change in news:
             self._loop.call_at(change.at + self._world.lag * 1.001, self._hub.changed, change.key)
-        return bool(news)
 
     async def _bind(self, one: BindRequest) -> None:
         try:

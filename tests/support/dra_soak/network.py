@@ -87,6 +87,8 @@ class Weather:
     counts: Counter[str] = field(default_factory=Counter)
     """The faults that have happened."""
     cut_off_until: float = 0.0
+    stale_until: dict[str, float] = field(default_factory=dict)
+    """By the server's name of a kind: until then none of its events arrives, however often it is watched anew."""
     before_write: WriteHook | None = None
     """Called with method and path when the process has decided on a write; a pause then holds the write back."""
     after_write: WriteHook | None = None
@@ -225,13 +227,18 @@ class Link:
         else:
             _settle(answer, said)
 
-    def open_watch(self, path: str, version: str, seconds: float, accept: str = JSON) -> "OpenWatch":
-        """Return a watch that the server ends after so many seconds. Raises `ApiError` and `OSError`."""
+    def open_watch(
+        self, path: str, version: str, seconds: float, accept: str = JSON, renewed: Callable[[], None] | None = None
+    ) -> "OpenWatch":
+        """Return a watch that the server ends after so many seconds. Raises `ApiError` and `OSError`.
+
+        Where one has brought nothing, `renewed` may be called in place of its end and the start of the next.
+        """
         if self.process.has_ended:
             raise asyncio.CancelledError
         if self.is_cut_off:
             raise _reset()
-        return OpenWatch(self, self.network.watch(path, version, accept), seconds)
+        return OpenWatch(self, self.network.watch(path, version, accept), seconds, renewed)
 
     async def stream(self, path: str, headers: Mapping[str, str], seconds: float) -> AsyncGenerator[HttpAnswer]:
         """Yield a watch piece by piece. Raises `OSError`."""
@@ -254,23 +261,25 @@ class Link:
 class OpenWatch:
     """Both ends of a watch. To the process it is the body of an answer, as aiohttp has it."""
 
-    def __init__(self, link: Link, source: MemoryWatch, seconds: float) -> None:
+    def __init__(self, link: Link, source: MemoryWatch, seconds: float, renewed: Callable[[], None] | None) -> None:
         self._link, self._source, self._world = link, source, link.world
+        self._seconds, self._renewed = seconds, renewed
         self._arrived: list[bytes | OSError | None] = []
         self._waiter: asyncio.Future[None] | None = None
         self._lag = self._last_arrival = 0.0
         self._has_news = False
+        self.on_silence: Callable[[], None] | None = None
+        """Called when the process may hear nothing for longer than the watch lasts."""
         self.last_heard = link.process.time()
         """When the process last read something, by its clock."""
         self._open = link.network.watches[source.kind.name]
         self._open[self] = None
         self._end = self._world.call_later(seconds, self._time_out)
-        self._send_unless_faulty(source.poll())
 
-    def send_news(self) -> None:
+    def send_news(self, *, is_first: bool = False) -> None:
         """Send what has happened."""
-        if events := self._source.poll():
-            self._send_unless_faulty(events)
+        if (events := self._source.poll()) or is_first:
+            self._send_events(events, "mute_watch" if self._link.is_cut_off else self._link.fault(WATCH_FAULTS))
 
     def close(self) -> None:
         """Break off from the side of the process."""
@@ -280,6 +289,7 @@ class OpenWatch:
 
     async def iter_chunked(self, _: int = 0) -> AsyncIterator[bytes]:
         """Yield what has arrived, until the server ends. Raises `OSError`."""
+        self.send_news(is_first=True)
         while True:
             if not self._arrived:
                 self._waiter = self._link.process.create_future()
@@ -297,11 +307,10 @@ class OpenWatch:
             else:
                 return
 
-    def _send_unless_faulty(self, events: list[Json]) -> None:
+    def _send_events(self, events: list[Json], fault: str) -> None:
         link = self._link
-        fault = "mute_watch" if link.is_cut_off else link.fault(WATCH_FAULTS)
         if fault == "mute_watch":
-            self._stop_sending()
+            self._fall_silent()
             return
         if fault == "lagging_watch":
             self._lag = link.delay()
@@ -318,12 +327,26 @@ class OpenWatch:
                 self._finish(None)
 
     def _time_out(self) -> None:
-        if self._link.is_cut_off:
-            self._stop_sending()
-            return
-        if self._has_news:
+        link = self._link
+        if link.is_cut_off:
+            self._fall_silent()
+        elif self._has_news:
             self._send(orjson.dumps(self._source.bookmark(), option=orjson.OPT_APPEND_NEWLINE))
-        self._finish(None)
+            self._finish(None)
+        elif self._renewed is None or link.process.held is not None or link.process.has_ended:
+            self._finish(None)
+        else:
+            # Most watches are quiet. The next one would be the same, so this one stands for it.
+            link.process.context.run(self._renewed)
+            self._end = self._world.call_later(self._seconds, self._time_out)
+            self._lag, self.last_heard = 0.0, link.process.time()
+            if fault := link.fault(WATCH_FAULTS):
+                self._send_events([], fault)
+
+    def _fall_silent(self) -> None:
+        self._stop_sending()
+        if self.on_silence is not None:
+            self.on_silence()
 
     def _finish(self, end: OSError | None) -> None:
         self._stop_sending()
@@ -337,7 +360,10 @@ class OpenWatch:
         self._end.cancel()
 
     def _send(self, piece: bytes | OSError | None) -> None:
-        self._last_arrival = max(self._last_arrival, self._world.now + self._lag + self._link.latency())
+        soonest = max(self._world.now + self._lag, self._link.weather.stale_until.get(self._source.kind.name, 0.0))
+        self._last_arrival = max(self._last_arrival, soonest + self._link.latency())
+        if soonest > self._world.now and self.on_silence is not None:
+            self.on_silence()
         self._world.call_at(self._last_arrival, self._arrive, piece)
 
     def _arrive(self, piece: bytes | OSError | None) -> None:

@@ -5,6 +5,7 @@ What the operator's session does with pages and events is the product's own code
 
 import asyncio
 from contextlib import aclosing, closing
+from functools import partial
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -78,7 +79,7 @@ class Reflector:
         while True:
             self._watch.attempted()
             try:
-                return self._link.open_watch(self._path, self._version, WATCH_SECONDS)
+                return self._link.open_watch(self._path, self._version, WATCH_SECONDS, renewed=self._watch.spoke)
             except (ApiError, OSError):
                 await asyncio.sleep(next(pauses))
 
@@ -86,7 +87,7 @@ class Reflector:
         """Watch once; return whether the next watch can go on from there."""
         body = await self._open()
         self._watch.opened(body.close)
-        self._break_off_if_silent(body)
+        body.on_silence = partial(self._break_off_if_silent, body)
         try:
             with closing(body):
                 async with aclosing(WatchStream(body, self._watch).iter_chunked(0)) as chunks:
@@ -102,8 +103,10 @@ class Reflector:
 
     def _break_off_if_silent(self, body: OpenWatch) -> None:
         loop, end = self._link.process, body.last_heard + SILENT_SECONDS
+        if self._silence is not None:
+            self._silence.cancel()
         if loop.time() >= end:
-            body.close()
+            loop.call_soon(body.close)
         else:
             self._silence = loop.call_at(end, self._break_off_if_silent, body)
 

@@ -111,6 +111,11 @@ class Replica(Weather):
         self._befalls("cut_off", seconds)
         self.cut_off_until = max(self.cut_off_until, self.network.loop.now + seconds)
 
+    def hold_back(self, kind: str, seconds: float) -> None:
+        """Let no event of one kind arrive for so long, as from a watch cache that is behind."""
+        self._befalls("hold_back", seconds)
+        self.stale_until[kind] = max(self.stale_until.get(kind, 0.0), self.network.loop.now + seconds)
+
     def note(self, line: str) -> None:
         """Add a line to the log, with the time of the world."""
         self.log.append(f"{self.network.loop.now:12.3f} {self.name} {line}")

@@ -65,6 +65,7 @@ class Binding:
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._ended: dict[str, int] = {}
         self._suspects: dict[str, float] = {}
+        self._has_suspects = asyncio.Event()
 
     def changed(self, value: object) -> None:
         """Take note of a BindRequest to run, or of a claim that may be left over, and wake who waits for the object."""
@@ -115,8 +116,11 @@ class Binding:
     async def run(self) -> None:
         """Look for leftovers now and then, until cancelled."""
         while True:
+            await self._has_suspects.wait()
             await asyncio.sleep(SUSPICION_SECONDS / 4)
             self.look()
+            if not self._suspects:
+                self._has_suspects.clear()
 
     def look(self) -> None:
         """Begin to undo what has looked left over for long enough."""
@@ -187,6 +191,7 @@ class Binding:
         when = self._clock() + wait
         for uid in uids:
             self._suspects[uid] = when
+            self._has_suspects.set()
 
     def _leftovers(self, uids: Iterable[str]) -> tuple[Leftover, ...]:
         waiting = [uid for uid in uids if uid not in self._tasks]

@@ -18,7 +18,7 @@ _log = log("kwok")
 class Heartbeats:
     """The nodes that are alive. What is new or has failed is renewed at the next tick, then every `SLOTS` ticks."""
 
-    __slots__ = ("_index", "_new", "_next", "_slots", "_uids", "_writer")
+    __slots__ = ("_has_nodes", "_index", "_new", "_next", "_slots", "_uids", "_writer")
 
     def __init__(self, writer: KwokWriter) -> None:
         self._writer = writer
@@ -26,6 +26,7 @@ class Heartbeats:
         self._slots: tuple[dict[str, None], ...] = tuple({} for _ in range(SLOTS))
         self._new: dict[str, None] = {}
         self._next = 0
+        self._has_nodes = asyncio.Event()
         self._index = asyncio.Semaphore(AT_ONCE)
 
     def __len__(self) -> int:
@@ -38,6 +39,7 @@ class Heartbeats:
             return
         self.drop(name)
         self._uids[name] = uid
+        self._has_nodes.set()
         self._new[name] = None
         min(self._slots, key=len)[name] = None
 
@@ -59,6 +61,9 @@ class Heartbeats:
         loop = asyncio.get_running_loop()
         due = loop.time()
         while True:
+            if not self._uids:
+                self._has_nodes.clear()
+                await self._has_nodes.wait()
             await self.tick()
             # Not later for the time that a tick took: the wheel is to turn in `SLOTS` seconds under load as well.
             due = max(due + TICK_SECONDS, loop.time())
