@@ -1,0 +1,89 @@
+"""What safety rests on outlives the leader, also where the next one's watches are behind."""
+
+import asyncio
+
+import pytest
+
+from dra_kube.api import MERGE_PATCH
+from dra_soak.small_site import SmallSite
+
+POD = "/api/v1/namespaces/default/pods/p"
+
+
+async def running_pod(site: SmallSite) -> None:
+    site.add_pod("p")
+    await asyncio.sleep(1)
+    status = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {}}}]}
+    site.server.call("PATCH", f"{POD}/status", {"status": status}, MERGE_PATCH)
+    await asyncio.sleep(1)
+
+
+def delete_by_force(site: SmallSite) -> None:
+    site.server.call("DELETE", POD, {"gracePeriodSeconds": 0})
+    for claim in list(site.server.objects("resourceclaims").values()):
+        # As the claim controller does.
+        site.server.call("PATCH", site.server.path_of(claim), {"metadata": {"finalizers": None}}, MERGE_PATCH)
+    assert not site.devices()
+
+
+@pytest.mark.parametrize("side", ["before_write", "after_write"])
+@pytest.mark.parametrize("number", range(1, 9))
+def test_a_kill_at_any_write_of_a_bind_leaves_one_pod_with_the_device(side: str, number: int) -> None:
+    async def story(site: SmallSite) -> None:
+        first, writes = site.replicas[0], []
+
+        def count(_: str, path: str) -> None:
+            writes.append(path)
+            if sum("/leases" not in one for one in writes) == number:
+                first.kill()
+
+        setattr(first, side, count)
+        site.add_pod("p")
+        site.add_pod("q")
+        await asyncio.sleep(25)
+        assert not first.is_running
+        assert (len(site.bound()), site.devices()) == (1, ["gpu-0"])
+
+    SmallSite(gpus=1, DRA_ROLES="scheduler,binder").run(story)
+
+
+@pytest.mark.parametrize("kind", ["pods", "resourceclaims", "bindrequests"])
+def test_a_new_leader_that_has_not_seen_the_last_bind_does_not_give_its_device_again(kind: str) -> None:
+    async def story(site: SmallSite) -> None:
+        first, second = site.replicas
+        second.hold_back(kind, 50)
+        await running_pod(site)
+        first.kill()
+        site.add_pod("q")
+        for _ in range(60):
+            await asyncio.sleep(1)
+            assert (site.bound(), site.devices()) == ({"p"}, ["gpu-0"])
+
+    SmallSite(gpus=1, DRA_ROLES="scheduler,binder").run(story)
+
+
+@pytest.mark.parametrize("is_watch_behind", [False, True])
+def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_down(is_watch_behind: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        first, second = site.replicas
+        second.kill()
+        await running_pod(site)
+
+        def start_the_other(_: str, path: str) -> None:
+            if path.endswith("/holdsets"):
+                first.pause(1)
+                second.start()
+                second.hold_back("holdsets", 40 * is_watch_behind)
+
+        first.before_write = start_the_other
+        delete_by_force(site)
+        await asyncio.sleep(2)
+        first.kill()
+        site.add_pod("q")
+        await asyncio.sleep(55)
+        assert "scheduler" in second.leads
+        assert not site.bound()
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    SmallSite(gpus=1, DRA_ROLES="scheduler,binder", DRA_COOLDOWN_SECONDS="60").run(story)
