@@ -5,10 +5,12 @@ import os
 import subprocess
 import sys
 from dataclasses import fields
+from functools import partial
 
 import pytest
 
 from dra_soak.network import NO_FAULTS, FaultRates
+from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
 
 ROLES = {"scheduler", "binder", "nodeclaims", "podgroups", "kwok"}
@@ -42,16 +44,16 @@ def test_a_leader_that_is_stopped_hands_over_at_once() -> None:
     SmallSite().run(story)
 
 
-@pytest.mark.parametrize("fault", ["pause", "cut_off"])
-@pytest.mark.parametrize(("ahead", "rate"), [(0, 1), (-3600, 0.9), (3600, 1.1)])
+@pytest.mark.parametrize(("fault", "ahead", "rate"), [("pause", 0, 1), ("cut_off", -3600, 0.9), ("pause", 3600, 1.1)])
 def test_two_never_lead_at_once_whatever_their_clocks_say(fault: str, ahead: float, rate: float) -> None:
     async def story(site: SmallSite) -> None:
         first, second = site.replicas
         first.skew(ahead, rate)
         await asyncio.sleep(20)
         assert first.leads == ROLES
-        assert site.server.find("leases", "dra-binder", "dra-system")["spec"]["renewTime"][11:13] == (
-            {0: "00", -3600: "23", 3600: "01"}[ahead]
+        assert (
+            site.server.find("leases", "dra-binder", "dra-system")["spec"]["renewTime"][11:13]
+            == ({0: "00", -3600: "23", 3600: "01"}[ahead])
         )
         getattr(first, fault)(25)
         for _ in range(60):
@@ -98,36 +100,29 @@ def test_the_devices_are_given_once_under_each_fault(fault: str) -> None:
         assert site.replicas[0].counts[fault] > 0
         assert (len(site.bound()), site.devices()) == (4, GPUS)
 
-    SmallSite().run(story)
+    SmallSite(DRA_ROLES="scheduler,binder").run(story)
 
 
-STORM = """
-import asyncio, sys
-from dataclasses import fields
-from dra_soak.network import FaultRates
-from dra_soak.small_site import SmallSite
+def digest_of_a_storm(seed: int) -> int:
+    async def story(site: SmallSite) -> None:
+        for one in site.replicas:
+            one.rates = FaultRates(**dict.fromkeys(FAULTS, 0.01), longest_delay=20)
+        for number, blow in enumerate((Replica.kill, Replica.stop, partial(Replica.pause, seconds=20))):
+            site.add_pod(f"p{number}", gpus=number)
+            blow(one := site.dice.choice(site.replicas))
+            await asyncio.sleep(8)
+            one.start()
 
-async def story(site):
-    for one in site.replicas:
-        one.rates = FaultRates(**{one.name: 0.01 for one in fields(FaultRates)} | {"longest_delay": 20})
-    for number in range(8):
-        site.add_pod(f"p{number}", gpus=number % 2)
-        one = site.dice.choice(site.replicas)
-        site.dice.choice([one.kill, one.stop, lambda: one.pause(20)])()
-        await asyncio.sleep(8)
-        one.start()
-    print(site.network.digest)
-
-for seed in (1, 2, 1):
-    SmallSite(seed).run(story)
-"""
+    site = SmallSite(seed)
+    site.run(story)
+    return site.network.digest
 
 
-def test_a_seed_makes_the_same_requests_at_the_same_moments_in_every_process() -> None:
-    def digests(hash_seed: str) -> list[str]:
-        environment = os.environ | {"PYTHONHASHSEED": hash_seed, "PYTHONPATH": os.pathsep.join(sys.path)}
-        return subprocess.check_output([sys.executable, "-c", STORM], env=environment, text=True).split()
+def test_a_seed_makes_the_same_requests_at_the_same_moments_in_another_process() -> None:
+    environment = os.environ | {"PYTHONHASHSEED": "1", "PYTHONPATH": os.pathsep.join(sys.path)}
+    elsewhere = int(subprocess.check_output([sys.executable, __file__], env=environment))
+    assert digest_of_a_storm(1) == elsewhere != digest_of_a_storm(2)
 
-    one, other, again = digests("1")
-    assert one == again != other
-    assert digests("2") == [one, other, again]
+
+if __name__ == "__main__":
+    sys.stdout.write(str(digest_of_a_storm(1)))

@@ -100,7 +100,7 @@ class SchedulerRole:
         self._scheduler_names = settings.scheduler_name
         self._leadership = leadership
         self._cache = cache
-        self._takeover = Takeover(settings, api, cache, leadership, progress)
+        self._takeover = Takeover(settings, api, cache, leadership, progress, served)
         # Changes of leadership are counted: a decision of an earlier term may be older than another leader's Bindings.
         self._term = self._taken_over = self._deciding = 0
         self._loop = asyncio.get_running_loop()

@@ -1,7 +1,7 @@
 """What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late."""
 
 import asyncio
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from contextlib import aclosing, suppress
 from functools import partial
 
@@ -12,7 +12,7 @@ from dra_kube.resources import Kind, Resource
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leases import Leadership
-from dra_operator.api_resources import BIND_REQUESTS, NODE_CLAIMS, PODS
+from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
 from dra_operator.logs import log
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
@@ -29,6 +29,8 @@ REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
 LOOK_SECONDS = 0.02
 BOOKMARK_SECONDS = 3
 """The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
+RECORDS = (HOLD_SETS, EVICTION_RECORDS)
+"""From its first decision on a leader writes these from its memory, and what it has not seen by then is lost."""
 
 _log = log("scheduler")
 
@@ -43,7 +45,9 @@ class Takeover:
         cache: Cache,
         leadership: Leadership,
         progress: Callable[[Kind], int],
+        served: Container[Resource] = (),
     ) -> None:
+        self._records = tuple(one for one in RECORDS if one in served)
         self._settings = settings
         self._api = api
         self._cache = cache
@@ -57,7 +61,7 @@ class Takeover:
         if not self._settings.leader_elect:
             # The process has only just listed everything.
             return
-        await asyncio.gather(self._catch_up(BIND_REQUESTS), self._catch_up_with_pods())
+        await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
         if not self._leadership.was_handed_over:
             pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
             if any(await asyncio.gather(*(self._revoke(pods) for _ in range(self._settings.bind_concurrency)))):
