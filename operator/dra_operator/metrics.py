@@ -2,6 +2,7 @@
 
 import platform
 from collections.abc import Sequence
+from functools import cache
 from typing import Final
 
 import msgspec
@@ -133,6 +134,12 @@ WATCH_VERSION = _gauge("watch_version", "Resource version up to which every chan
 REPAIRS = _counter("watch_repairs", "Objects of which a watch had missed a change.", "resource")
 INVALID_OBJECTS = _counter("invalid_objects", "Objects that were ignored because they are invalid.", "resource")
 EVENTS = _counter("events", "Kubernetes Events, by reason and by whether they were written.", "reason", "fate")
+
+
+@cache
+def counted(counter: Counter, *labels: object) -> Counter:
+    """Return a series that is never removed, without the lock and the checks that `labels` takes at each call."""
+    return counter.labels(*labels)
 
 
 keep_old_names(__name__)

@@ -16,7 +16,7 @@ from dra_kube.resources import Target
 from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.api.credentials import Access
 from dra_operator.api.sessions import new_session
-from dra_operator.metrics import API_REQUESTS
+from dra_operator.metrics import API_REQUESTS, counted
 
 CONNECTIONS = 64
 REQUEST_SECONDS = 10.0
@@ -138,9 +138,9 @@ class HttpApi:
             headers = {"Content-Type": content_type, "Accept": accept}
             response = await self._transport.exchange(method, path, payload, headers, seconds)
         except (aiohttp.ClientError, TimeoutError, OSError) as error:
-            API_REQUESTS.labels(VERBS[method], target.resource, "none").inc()
+            counted(API_REQUESTS, VERBS[method], target.resource, "none").inc()
             raise UnclearError(action, 0, reason=type(error).__name__, message=str(error)) from error
-        API_REQUESTS.labels(VERBS[method], target.resource, response.status).inc()
+        counted(API_REQUESTS, VERBS[method], target.resource, response.status).inc()
         answer = _decoded(response.content)
         if response.status >= HTTPStatus.BAD_REQUEST:
             raise error_of(action, response.status, answer, response.headers)

@@ -7,6 +7,7 @@ error ends it, a request that hangs outlives the Lease, and it writes local time
 import asyncio
 import math
 from collections.abc import Callable, Container
+from contextlib import suppress
 from http import HTTPStatus
 
 import msgspec
@@ -119,6 +120,7 @@ class Election:
         self._superior = lease_name(Role.SCHEDULER) if settings.shard else ""
         self._stands_back = self._has_predecessor = False
         self._last_holder = ""
+        self._written: Json | None = None
         self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
         self.problem = ""
         """Why no replica can take the Lease, with the remedy; empty if nothing is known against it."""
@@ -214,6 +216,12 @@ class Election:
         return self._stands_back
 
     async def _take_or_renew(self) -> bool:
+        # Nearly always the Lease is as this replica left it, and reading it first would only take time.
+        written, self._written = self._written, None
+        if written is not None and self._leadership.is_leading:
+            with suppress(MissingError):
+                if await self._claim(written, written["spec"]):
+                    return True
         if self._superior and await self._is_superseded():
             return False
         try:
@@ -288,7 +296,7 @@ class Election:
 
     async def _write(self, lease: Json) -> None:
         # With its resourceVersion, so that of two replicas only one gets it.
-        await self._api.request("PUT", f"{self._collection}/{self._name}", lease)
+        self._written = await self._api.request("PUT", f"{self._collection}/{self._name}", lease)
 
     def _spec(self, *, acquired: str, transitions: int) -> Json:
         return {

@@ -12,7 +12,7 @@ from dra_kube.resources import Kind, Resource
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
-from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS
+from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS, counted
 from dra_operator.watch.cache import Cache, Novelty, version
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
@@ -164,7 +164,7 @@ class Intake:
             is_admitted = watch.admit(None, value.metadata.uid, version(value))
             counts[self._keep(value, None) if is_admitted else Novelty.NOTHING] += 1
         for novelty, count in counts.items():
-            WATCH_EVENTS.labels(watch.resource.name, novelty.name.lower()).inc(count)
+            counted(WATCH_EVENTS, watch.resource.name, novelty.name.lower()).inc(count)
 
     def _observe_safely(self, kind: Kind, event: str | None, raw: Raw) -> None:
         try:
@@ -183,7 +183,7 @@ class Intake:
             novelty = Novelty.NEWS
         else:
             novelty = self._take(kind, event, raw)
-        WATCH_EVENTS.labels(watch.resource.name, novelty.name.lower()).inc()
+        counted(WATCH_EVENTS, watch.resource.name, novelty.name.lower()).inc()
 
     def learn(self, answer: Raw) -> None:
         """Take in what the API server answered to a write of this process, unless the watch was faster."""

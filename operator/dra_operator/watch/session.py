@@ -24,7 +24,7 @@ from dra_kube.resources import Resource
 from dra_operator.api.sessions import new_session
 from dra_operator.api_resources import BY_PATH
 from dra_operator.logs import log
-from dra_operator.metrics import WATCH_EVENTS
+from dra_operator.metrics import WATCH_EVENTS, counted
 from dra_operator.watch.watches import Watch, Watches
 from dra_scheduling.wire.objects import read_list
 
@@ -228,10 +228,10 @@ class WatchStream:
             self._observed.bookmark(version)
         elif event.type in CHANGES and self._observed.drops is not None and self._observed.drops(line):
             self._observed.dropped(version)
-            WATCH_EVENTS.labels(self._observed.resource.name, "dropped").inc()
+            counted(WATCH_EVENTS, self._observed.resource.name, "dropped").inc()
             return False
         elif version and event.type in CHANGES and not self._observed.changed(version):
-            WATCH_EVENTS.labels(self._observed.resource.name, "echo").inc()
+            counted(WATCH_EVENTS, self._observed.resource.name, "echo").inc()
             return False
         return True
 

@@ -280,3 +280,16 @@ async def test_a_missing_namespace_is_a_problem_until_it_is_there(
     world.api.server.add_namespace(namespace)
     await take_part(election)
     assert (world.one.is_leading, election.problem) == (True, "")
+
+
+async def test_a_renewal_is_one_request_and_still_notices_a_lease_that_was_taken_away(world: World) -> None:
+    await world.one.turn()
+    await world.one.turn()
+    before = len(world.api.calls)
+    await world.one.turn()
+    assert world.api.verbs()[before:] == ["PUT"]
+
+    world.api.edit(LEASE, {"spec": {"holderIdentity": "two"}})
+    await world.one.turn()
+
+    assert (world.one.is_leading, world.holder) == (False, "two")
