@@ -62,8 +62,8 @@ def test_a_new_leader_that_has_not_seen_the_last_bind_does_not_give_its_device_a
     SmallSite(gpus=1, DRA_ROLES="scheduler,binder").run(story)
 
 
-@pytest.mark.parametrize("is_watch_behind", [False, True])
-def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_down(is_watch_behind: bool) -> None:
+@pytest.mark.parametrize("watch_lag", [0, 40])
+def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_down(watch_lag: float) -> None:
     async def story(site: SmallSite) -> None:
         first, second = site.replicas
         second.kill()
@@ -73,7 +73,7 @@ def test_a_new_leader_that_never_saw_a_forced_deletion_keeps_the_device_in_cool_
             if path.endswith("/holdsets"):
                 first.pause(1)
                 second.start()
-                second.hold_back("holdsets", 40 * is_watch_behind)
+                second.hold_back("holdsets", watch_lag)
 
         first.before_write = start_the_other
         delete_by_force(site)

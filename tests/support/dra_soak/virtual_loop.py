@@ -118,7 +118,7 @@ class VirtualLoop(_Loop):
         self.processes: dict[ProcessLoop, None] = {}
         self.before_waiting: Callable[[], None] | None = None
         """Called whenever nothing is ready, before time passes."""
-        self.time_passed: Callable[[], None] | None = None
+        self.time_passed: Callable[[], None] = lambda: None
         self.timers: list[tuple[float, int, _Call]] = []
         self.order = itertools.count()
         self._errors: list[BaseException] = []
@@ -182,8 +182,7 @@ class VirtualLoop(_Loop):
                 raise StandstillError("every task waits for another")
             if timers[0][0] > self.now:
                 self.now, moved_at = timers[0][0], self.calls
-                if self.time_passed is not None:
-                    self.time_passed()
+                self.time_passed()
             while timers and timers[0][0] <= self.now:
                 ready.append(heappop(timers)[2])
 
