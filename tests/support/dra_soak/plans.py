@@ -12,7 +12,8 @@ MACHINE_VERBS = {"terminate": 2, "drift": 1, "dud": 1}
 """A user deletes a NodeClaim or edits the NodePool, or for a while new machines never register."""
 MAY_SHARE = {"Pod", "Deployment", "Job", "Gang"}
 NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
-BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "skew": 1}
+BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew": 1}
+AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
 FIRST_SHARDED = 1_000_000
@@ -20,13 +21,15 @@ FIRST_SHARDED = 1_000_000
 
 
 class Blow(NamedTuple):
-    """Something that happens to a process: at the write of this number from `time` on, to the replica that sends it.
+    """Something that happens to a process: from `time` on, to the replica that sends a certain write.
 
-    `seconds` is how long it is away, or by how much its clock is wrong.
+    That is the one of this number whose path has `aim` in it. `seconds` is how long the process is away, or by how much
+    its clock is wrong.
     """
 
     time: float
     verb: str
+    aim: str
     write: int
     seconds: float
 
@@ -68,7 +71,7 @@ def soak_plan(seed: int) -> SoakPlan:
     ]
     queues = random_queues(dice, sum(one.gpus for one in nodes))
     leaves = [one.name for one in queues if all(other.parent != one.name for other in queues)]
-    machines = dice.choice([0, 0, 0, 1, 2])
+    machines = dice.choice([0, 0, 1, 2])
     # Renewals are most of what an idle replica does, so few seeds have the default.
     lease = dice.choice([15, 60, 60, 60, 90, 90])
     verbs = USER_VERBS | (MACHINE_VERBS if machines else {})
@@ -86,7 +89,7 @@ def soak_plan(seed: int) -> SoakPlan:
         steps += wave
         if dice.random() < 0.75:
             faults = tuple(dice.sample(NETWORK_FAULTS, dice.choice([1, 2, 3, len(NETWORK_FAULTS)])))
-            storms.append(Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.03, 0.1, 0.3])))
+            storms.append(Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.05, 0.15, 0.3, 0.5])))
         blows += (_blow(dice, dice.choice(wave).time, lease) for _ in range(dice.choice([0, 1, 2, 3])))
         time += dice.choice([60, 200, 400, 700])
     sharing = tuple(one.name for one in wishes if one.kind in MAY_SHARE and dice.random() < 0.25)
@@ -98,7 +101,7 @@ def soak_plan(seed: int) -> SoakPlan:
 
 
 def _ending(dice: Random, submit: Step) -> list[Step]:
-    end = submit.time + dice.choice([2, 40, 100, 300, 600, 1200, 5000])
+    end = submit.time + dice.choice([2, 20, 40, 100, 100, 300, 600, 5000])
     return [Step(end, "finish", submit.target), Step(end + dice.choice([0, 10, 60]), "cancel", submit.target)]
 
 
@@ -117,7 +120,8 @@ def _blow(dice: Random, time: float, lease: int) -> Blow:
         if verb == "skew"
         else dice.choice([1, 8, 0.8 * lease, lease + 5, lease + 15, lease + 40])
     )
-    return Blow(time, verb, int(dice.expovariate(1 / 16)), round(seconds, 1))
+    aim = dice.choice(AIMS)
+    return Blow(time, verb, aim, int(dice.expovariate(1 / 3 if aim else 1 / 16)), round(seconds, 1))
 
 
 def _settings(dice: Random, lease: int) -> tuple[tuple[str, str], ...]:

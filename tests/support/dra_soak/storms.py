@@ -18,6 +18,8 @@ SHARDED = {
     **{f"{shard}-{name}": {"DRA_ROLES": "scheduler", "DRA_SHARD": shard} for shard in SHARDS for name in "ab"},
     **{name: {"DRA_ROLES": "binder,nodeclaims,podgroups,kwok"} for name in "ab"},
 }
+HELD_BACK = ("pods", "resourceclaims", "bindrequests", "nodes", "resourceslices", "podgroups", "holdsets", "nodeclaims")
+LONGEST_HOLD_BACK = 60.0
 AIMING_SECONDS = 30.0
 """If the write that a blow waits for has not come by then, it hits any replica."""
 
@@ -69,7 +71,7 @@ class Storms:
     def _writes(self, replica: Replica, _: str, path: str) -> None:
         """Count a write, once when it is sent and once when it is stored."""
         if self._aimed and "/leases" not in path and "/events" not in path:
-            for blow in list(self._aimed):
+            for blow in [one for one in self._aimed if one.aim in path]:
                 self._aimed[blow] -= 1
                 if self._aimed[blow] < 0:
                     self._hit(blow, replica)
@@ -83,6 +85,8 @@ class Storms:
         match blow.verb:
             case "skew":
                 replica.skew(blow.seconds, 1 + blow.seconds / 100)
+            case "hold_back":
+                replica.hold_back(self._dice.choice(HELD_BACK), min(blow.seconds, LONGEST_HOLD_BACK))
             case "pause" | "cut_off":
                 getattr(replica, blow.verb)(blow.seconds)
             case _:
