@@ -88,6 +88,8 @@ class Binder:
             leftover = unneeded(leftover, pod)
             if not leftover.special:
                 return
+        elif pod is not None and pod.metadata.uid == leftover.uid and self._ports.revoke is not None:
+            await self._ports.revoke(pod)
         await release(self._ports.claims, self._turns, leftover, None)
         log.info(
             "undid the leftovers of an unfinished bind",
@@ -177,6 +179,8 @@ class _Run:
             self.progress.pod = pod
             if pod.spec.node_name:
                 return pod
+            if self.ports.revoke is not None and self.request.spec.promise is None:
+                await self.ports.revoke(pod)
         if self.request.spec.promise is not None:
             return pod
         ours = [entry.allocation for entry in self.request.spec.resource_claim_allocations]

@@ -4,7 +4,7 @@ Calls that reach the API server are async and raise `dra_binder.errors.ApiError`
 server holds it after the call. Lookups in `View` are plain and cost nothing.
 """
 
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AbstractContextManager
 from enum import Enum, auto
 from typing import NamedTuple, Protocol
@@ -357,6 +357,8 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     changes: Changes
     report: Report
     dry_runs: DryRuns | None = None
+    revoke: Callable[[Pod], Awaitable[None]] | None = None
+    """Makes the Bindings of an unbound pod fail that are still on their way. Given where writes can arrive late."""
 
     def __post_init__(self) -> None:
         adapt_old_ports(self)

@@ -232,6 +232,10 @@ async def _reserve(
             elif consumer.is_group and current.metadata.annotations.get(LAST_DECISION) != plan.decision:
                 # A release of the claim may be on its way. With a new resourceVersion, that write fails.
                 current = await ports.claims.annotate(current, LAST_DECISION, plan.decision)
+            elif not consumer.is_group and ports.revoke is not None:
+                # So may the undo of an earlier attempt.
+                mark = f"{plan.decision} {current.metadata.resource_version}"
+                current = await ports.claims.annotate(current, LAST_DECISION, mark)
         except ConflictError:
             current = await ports.claims.get(claim.key)
         else:

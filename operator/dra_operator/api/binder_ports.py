@@ -73,8 +73,9 @@ class KubeClaims:
         return _claim(await _patch(self._api, path, body), claim.key)
 
     async def delete(self, claim: ResourceClaim) -> ResourceClaim | None:
-        """Delete the claim; return it while finalizers hold it."""
-        answer = await self._api.request("DELETE", CLAIMS.object_path(claim.key), _only(claim))
+        """Delete the claim unless it has changed; return it while finalizers hold it."""
+        options = _only(claim) | {"preconditions": _version(claim)}
+        answer = await self._api.request("DELETE", CLAIMS.object_path(claim.key), options)
         if answer.get("kind") != ResourceClaim.__name__:
             return None
         left = _claim(answer, claim.key)

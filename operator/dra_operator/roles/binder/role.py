@@ -14,7 +14,7 @@ from dra_binder.undo import Leftover, release_as_asked
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods, KubeVolumes
+from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeVolumes
 from dra_operator.api.dry_runs import KubeDryRuns
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, evicted, scheduled
 from dra_operator.api.evictions import KubeEvictions
@@ -24,6 +24,7 @@ from dra_operator.host import monotonic
 from dra_operator.metrics import EVICTIONS
 from dra_operator.pacing import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
+from dra_operator.roles.binder.fences import FencedPods, LeadersApi, OpenBindings
 from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
@@ -141,7 +142,8 @@ class BinderRole:
         gate: LevelGate,
     ) -> None:
         self._leadership = leadership
-        changes = ChangeHub()
+        changes, api = ChangeHub(), LeadersApi(api, leadership)
+        self._open = OpenBindings(api, view.pod, leadership)
 
         def ports(slot: Slot) -> Ports:
             patient = RetryingApi(api, PATIENCE, slot.sleep)
@@ -149,7 +151,7 @@ class BinderRole:
                 # A bind keeps its slot while it has its turn at a claim: those who wait for that may hold all others.
                 claims=KubeClaims(RetryingApi(api, PATIENCE, asyncio.sleep)),
                 volumes=KubeVolumes(patient),
-                pods=KubePods(patient),
+                pods=FencedPods(patient, self._open),
                 evictions=KubeEvictions(api),
                 bind_requests=LateSuccesses(KubeBindRequests(patient), self._successes),
                 view=view,
@@ -157,6 +159,7 @@ class BinderRole:
                 changes=SlotChanges(changes, slot),
                 report=report,
                 dry_runs=KubeDryRuns(patient),
+                revoke=self._open.revoke,
             )
 
         rules = BinderSettings(
@@ -210,6 +213,8 @@ class BinderRole:
         end = monotonic() + seconds
         await self._binding.finish(seconds)
         await self._successes.finish(end - monotonic())
+        self._open.forget_settled()
+        self._leadership.may_hand_over = not self._open.unanswered
 
     async def _release(self, key: ObjectKey) -> None:
         pod = self._view.pod(key)
