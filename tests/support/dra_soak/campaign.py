@@ -9,6 +9,7 @@ import traceback
 from collections import Counter, deque
 from collections.abc import Iterator
 from contextlib import closing, nullcontext
+from functools import cache
 from itertools import count, takewhile
 from math import inf
 from typing import NamedTuple
@@ -117,7 +118,7 @@ def find_planted(names: list[str], limits: Limits, workers: int) -> int:
         with closing(_outcomes(limits, workers, name)) as outcomes:
             for outcome in filter(None, outcomes):
                 counts.update(outcome.counts)
-                if outcome.violation and not play_seed(outcome.seed).violation:
+                if outcome.violation and _passes(outcome.seed):
                     found = f"`{outcome.violation.invariant}` | {outcome.seed}"
                     break
             else:
@@ -127,6 +128,11 @@ def find_planted(names: list[str], limits: Limits, workers: int) -> int:
         if _signals:
             return 1
     return int(bool(missed))
+
+
+@cache
+def _passes(seed: int) -> bool:
+    return play_seed(seed).violation is None
 
 
 _signals: list[int] = []

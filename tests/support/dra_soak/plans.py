@@ -89,7 +89,9 @@ def soak_plan(seed: int) -> SoakPlan:
         steps += wave
         if dice.random() < 0.75:
             faults = tuple(dice.sample(NETWORK_FAULTS, dice.choice([1, 2, 3, len(NETWORK_FAULTS)])))
-            storms.append(Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.05, 0.15, 0.3, 0.5])))
+            storms.append(
+                Storm(wave[0].time - 1, time - wave[0].time + 30, faults, dice.choice([0.05, 0.15, 0.3, 0.5]))
+            )
         blows += (_blow(dice, dice.choice(wave).time, lease) for _ in range(dice.choice([0, 1, 2, 3])))
         time += dice.choice([60, 200, 400, 700])
     sharing = tuple(one.name for one in wishes if one.kind in MAY_SHARE and dice.random() < 0.25)
