@@ -74,6 +74,8 @@ class Campaign:
     def run(self) -> int:
         """Play until a limit or a signal, and print a summary."""
         began = shown = time.monotonic()
+        _note_signals()
+        print(f"playing seeds from {self._limits.first} in {self._workers} processes; Ctrl-C ends", flush=True)
         for outcome in _outcomes(self._limits, self._workers, self._plant):
             if outcome:
                 self._add(outcome)
@@ -113,6 +115,7 @@ def find_planted(names: list[str], limits: Limits, workers: int) -> int:
     limits = limits._replace(seeds=MOST_SEEDS_FOR_A_PLANT) if limits.seeds == inf else limits
     print("| fault | what is planted | breaks | in seed | simulated hours | CPU seconds |\n|---|---|---|---|---|---|")
     missed = 0
+    _note_signals()
     for name in names:
         counts, found = Counter(), "not found | -"
         with closing(_outcomes(limits, workers, name)) as outcomes:
@@ -138,14 +141,17 @@ def _passes(seed: int) -> bool:
 _signals: list[int] = []
 
 
+def _note_signals() -> None:
+    for one in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(one, lambda number, _: _signals.append(number))
+
+
 def _outcomes(limits: Limits, workers: int, plant: str | None) -> Iterator[Outcome | None]:
     """Yield the outcomes in the order of the seeds, and None for each second without one."""
     seeds = takewhile(lambda seed: seed < limits.first + limits.seeds, count(limits.first))
     end, hours, waiting = time.monotonic() + 60 * limits.minutes, 0.0, deque()
     # Workers are replaced now and then, so that caches of the product cannot add up over hours.
     with multiprocessing.get_context("spawn").Pool(workers, _prepare_worker, maxtasksperchild=500) as pool:
-        for one in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(one, lambda number, _: _signals.append(number))
         while not _signals and time.monotonic() < end and hours < limits.hours:
             while len(waiting) < 4 * workers and (seed := next(seeds, None)) is not None:
                 waiting.append(pool.apply_async(_work, (seed, plant)))

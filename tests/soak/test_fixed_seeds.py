@@ -1,0 +1,54 @@
+"""About a minute of the soak, by its command; `make soak` plays more."""
+
+import os
+import re
+import signal
+import subprocess
+import sys
+
+import pytest
+
+from dra_soak.planted import PLANTED
+
+COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
+ENVIRONMENT = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+
+
+def soak(*words: object) -> subprocess.CompletedProcess:
+    return subprocess.run([*COMMAND, *map(str, words)], env=ENVIRONMENT, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize("first", [0, 5])
+def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None:
+    done = soak("--first", first, "--seeds", 5)
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "0 of 5 seeds fail" in done.stdout
+    for name in ("binds", "evictions", "machines", "kill", "pause"):
+        assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
+
+
+def test_a_failing_seed_prints_a_command_that_breaks_the_same_thing_at_the_same_moment() -> None:
+    found = soak("--plant", "kept-hold", "--first", 0, "--seeds", 1)
+    again = soak("--plant", "kept-hold", "--seed", 0)
+
+    assert (found.returncode, again.returncode) == (1, 1)
+    assert "replay: make soak SEED=0 PLANT=kept-hold" in found.stdout
+    assert again.stdout.splitlines()[-1].startswith("seed 0 breaks 'leak'")
+    assert again.stdout.splitlines()[-1] in found.stdout.splitlines()
+
+
+def test_a_run_without_a_limit_ends_with_a_summary_at_sigterm() -> None:
+    with subprocess.Popen(COMMAND, env=ENVIRONMENT, stdout=subprocess.PIPE, text=True) as process:
+        assert process.stdout.readline().startswith("playing seeds from 0")
+        process.send_signal(signal.SIGTERM)
+        summary, _ = process.communicate()
+
+    assert process.returncode == 0
+    assert "goes on from here" in summary
+
+
+@pytest.mark.parametrize("name", PLANTED)
+def test_what_a_planted_fault_replaces_still_exists(name: str) -> None:
+    with PLANTED[name].patched():
+        pass

@@ -1,0 +1,80 @@
+"""The test plays the operator, and makes the mistakes that no planted fault leads to."""
+
+from collections import Counter
+from random import Random
+
+import pytest
+
+from dra_apiserver.server import MemoryServer
+from dra_histories.checker.events import NodeSet
+from dra_histories.controllers.pods import LonePod
+from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
+from dra_histories.plans import Wish
+from dra_soak.checker.loose_ends import idle_jobs
+from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.stored import Stored
+from dra_soak.virtual_loop import VirtualLoop
+from dra_soak.world import SoakWorld
+
+PODS = "/api/v1/namespaces/default/pods"
+
+
+class Site:
+    def __init__(self) -> None:
+        loop = VirtualLoop()
+        self.server = MemoryServer(loop.wall_time)
+        self.stored = Stored(self.server, loop.wall_time)
+        self.world = SoakWorld(loop, self.stored, Random(0))
+        self.checker = SoakChecker(self.world, Counter())
+        self.world.set_node(NodeSet("node", 2, has_dra=True))
+        for name in "pq":
+            LonePod(self.world, Wish(name, "Pod")).sync()
+
+    def bind(self, name: str, device: str, pool: str = "node") -> None:
+        pod = self.stored.get("Pod", "default", name)
+        results = [{"request": "gpu", "driver": DRIVER, "pool": pool, "device": device}]
+        status = {"allocation": {"devices": {"results": results}}}
+        status["reservedFor"] = [{"resource": "pods", "name": name, "uid": pod["metadata"]["uid"]}]
+        meta = {"namespace": "default"}
+        self.stored.put(manifest(RESOURCES, "ResourceClaim", name, meta, spec=claim_spec(1), status=status))
+        self.stored.patch(pod, {"status": {"extendedResourceClaimStatus": {"resourceClaimName": name}}}, "status")
+        self.server.call("POST", f"{PODS}/{name}/binding", {"metadata": {"name": name}, "target": {"name": "node"}})
+
+    @property
+    def broken(self) -> str:
+        return f"{found.invariant}: {found.text}" if (found := self.checker.violation) else ""
+
+
+@pytest.mark.parametrize(
+    ("device", "pool", "broken"),
+    [
+        ("gpu-1", "node", ""),
+        ("gpu-0", "node", "device: node/gpu-0 is in use by p and q"),
+        ("gpu-1", "other", "device: q is bound to node with a GPU of other"),
+    ],
+)
+def test_a_second_pod_needs_a_device_of_its_own_on_its_node(device: str, pool: str, broken: str) -> None:
+    site = Site()
+    site.bind("p", "gpu-0")
+    site.bind("q", device, pool)
+
+    assert site.broken == broken
+
+
+def test_the_operator_may_not_end_a_pod_without_a_reason_though_a_user_may() -> None:
+    site = Site()
+    site.bind("p", "gpu-0")
+    site.bind("q", "gpu-1")
+    site.world.delete(site.world.pods["p"])
+    assert not site.broken
+
+    site.server.call("POST", f"{PODS}/q/eviction", {"metadata": {"name": "q"}})
+
+    assert site.broken.startswith("right: q is evicted, though no promise names it")
+
+
+def test_a_pod_that_waits_beside_a_free_device_is_named() -> None:
+    site = Site()
+    site.bind("p", "gpu-0")
+
+    assert list(idle_jobs(site.stored, site.world.books, ())) == [("start", "q stays pending, though it has room")]
