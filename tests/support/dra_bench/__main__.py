@@ -113,7 +113,7 @@ ON_PAGE = (
 QUALITY = "quality"
 """Has several tables, and a line of its own for machine and commit, since it needs traces that not everyone has."""
 GROUPS: Mapping[str, tuple[str, ...]] = {
-    "all": (*SECTIONS, QUALITY),
+    "all": (*(name for name in SECTIONS if name != "churn"), QUALITY),
     QUALITY: (QUALITY,),
     "allocator": ("searches", "one-pod", "memory"),
     "gangs": ("gang-decisions", "gang-binds"),

@@ -24,6 +24,8 @@ NODES = 5_000
 WITHIN_SECONDS = 600.0
 LOOK_SECONDS = 0.1
 SETTLE_SECONDS = 5.0
+WITHOUT_CACHE_CHECKS = "--feature-gates=DetectCacheInconsistency=false"
+"""Every five minutes the server would read all of etcd again, on the cores that the operator is measured on."""
 LARGE_KINDS = (
     "v1/pods",
     "v1/nodes",
@@ -84,7 +86,7 @@ def replica(plane: ControlPlane, name: str) -> AbstractContextManager[RunningOpe
 @contextmanager
 def cluster(teams: int, say: Say) -> Iterator[ControlPlane]:
     """Yield an API server that has so many teams in its caches. No controller runs: they would take the machine."""
-    with ControlPlane() as plane:
+    with ControlPlane(apiserver_flags=[WITHOUT_CACHE_CHECKS]) as plane:
         install(plane.client(), DEVELOPMENT)
         shared = _run_team(plane)
         for name in ("kube-scheduler", "kube-controller-manager", "kube-apiserver"):
@@ -94,7 +96,8 @@ def cluster(teams: int, say: Say) -> Iterator[ControlPlane]:
         say("starting the API server")
         plane.start_apiserver(WITHIN_SECONDS)
         api = plane.client()
-        _until(lambda: all(_is_cached(api, kind) for kind in LARGE_KINDS), "the caches of the API server")
+        # Each is asked every time: the cache of a custom kind begins to fill at its first request.
+        _until(lambda: min(_is_cached(api, kind) for kind in LARGE_KINDS), "the caches of the API server", pause=1.0)
         say("the API server is ready")
         yield plane
 
