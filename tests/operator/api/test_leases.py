@@ -287,7 +287,7 @@ async def test_a_renewal_is_one_request_and_still_notices_a_lease_that_was_taken
     await world.one.turn()
     before = len(world.api.calls)
     await world.one.turn()
-    assert [verb for verb, _, _ in world.api.calls[before:]] == ["update"]
+    assert [verb for verb, _, _ in world.api.calls[before:]] == ["replace"]
 
     world.api.edit(LEASE, {"spec": {"holderIdentity": "two"}})
     await world.one.turn()
