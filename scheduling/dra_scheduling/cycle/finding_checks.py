@@ -11,6 +11,7 @@ from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
@@ -167,8 +168,7 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
 
 
 def _as_place(assignment: Assignment) -> FoundPlace:
-    claims = (*assignment.claims, *filter(None, (assignment.extended,)))
-    devices = tuple(result.device_id for one in claims for result in one.allocation.devices.results)
+    devices = tuple(result.device_id for one in allocations_of(assignment) for result in one.devices.results)
     return FoundPlace(assignment.pod.metadata.uid, assignment.node, devices)
 
 

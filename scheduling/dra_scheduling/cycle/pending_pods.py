@@ -1,6 +1,5 @@
 """Keeps the queue true to the cluster: pods that are pending, whose binds failed, whose decisions are written."""
 
-import sys
 from collections.abc import Callable, Iterable, Mapping
 
 from msgspec import field
@@ -169,7 +168,7 @@ class PendingPods(LoopPart):
         if is_stranded or is_system_pod(pod) or cluster.placements.promise_of(pod.metadata.uid) is not None:
             return "", job.priority
         has_queue = cluster.queues and job.queue != DEFAULT_QUEUE
-        return sys.intern(f"/{job.queue}") if has_queue else pod.metadata.namespace, job.priority
+        return f"/{job.queue}" if has_queue else pod.metadata.namespace, job.priority
 
     def _retry_regrouped(self, now: float) -> None:
         if self._regrouped:
