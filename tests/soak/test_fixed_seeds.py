@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from dra_soak.plans import FIRST_SHARDED
 from dra_soak.planted import PLANTED
 
 COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
@@ -26,6 +27,13 @@ def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None
     assert "0 of 5 seeds fail" in done.stdout
     for name in ("binds", "evictions", "machines", "kill", "pause"):
         assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
+
+
+def test_the_invariants_hold_with_shards() -> None:
+    done = soak("--first", FIRST_SHARDED, "--seeds", 1)
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "0 of 1 seeds fail" in done.stdout
 
 
 def test_a_failing_seed_prints_a_command_that_breaks_the_same_thing_at_the_same_moment() -> None:
