@@ -68,8 +68,7 @@ class Conversation:
             error = refusal_of(method, path, code, answer)
             # The operator decides by the class of an error, and by the fields at fault of a 422.
             causes = error.causes[:1] if code == HTTPStatus.UNPROCESSABLE_ENTITY else ()
-            reason = "" if code == HTTPStatus.NOT_FOUND else error.reason
-            self.said.append((method, place, (code, reason, type(error).__name__, *causes)))
+            self.said.append((method, place, (code, error.reason, type(error).__name__, *causes)))
             raise error
         self.said.append((method, place, answer["status"] if answer.get("kind") == "Status" else self._plain(answer)))
         return answer

@@ -189,7 +189,7 @@ class MemoryServer:
         plural, name, subresource = (*rest, "", "", "")[:3]
         kind = served.get(plural)
         if kind is None or (namespace and not kind.is_namespaced) or not _has(kind, subresource):
-            raise StatusError(404, "", "the server could not find the requested resource")
+            raise StatusError(404, "NotFound" if kind else "", "the server could not find the requested resource")
         return _Address(kind, (namespace, name), subresource, dict(parse_qsl(query)) if query else {})
 
     def _get(self, path: str, accept: str) -> Json:
