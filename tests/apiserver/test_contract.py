@@ -44,6 +44,7 @@ CLAIM = {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName":
 MACHINE = {"nodeClassRef": {"group": "example.com", "kind": "Class", "name": "a"}, "requirements": []}
 SLICE = {"driver": "example.com", "nodeName": "n", "pool": {"name": "n", "generation": 1, "resourceSliceCount": 1}}
 TYPE = {"offerings": [{"zone": "a", "price": 1}], "capacity": {"cpu": "1", "memory": "1Gi"}}
+HOLD = {"kind": "move", "id": "a", "node": "n", "charge": {"queue": "q", "amounts": {"memory": 2.0**68}}}
 # Of each kind that the operator writes: version, kind, spec, a change of the spec, and a status.
 KINDS: list[tuple[str, str, Json, Json, Json]] = [
     ("v1", "Pod", POD, {"activeDeadlineSeconds": 9}, {"phase": "Pending", "nominatedNodeName": "n", **CONDITIONS}),
@@ -67,7 +68,7 @@ KINDS: list[tuple[str, str, Json, Json, Json]] = [
     (OURS, "InstanceType", TYPE, {"launchTimeout": "1m"}, {"launchFailures": 1}),
     (OURS, "QueueUsage", {}, {"halfLife": "2h"}, {"lastUpdateTime": THEN}),
     (OURS, "DeviceUsage", {}, {}, {"since": THEN}),
-    (OURS, "HoldSet", {}, {"holds": []}, {}),
+    (OURS, "HoldSet", {}, {"holds": [HOLD]}, {}),
     (OURS, "EvictionRecord", {"pauses": 1}, {"pauses": 2}, {}),
 ]
 

@@ -7,6 +7,7 @@ from http import HTTPStatus
 from typing import NamedTuple, Protocol, runtime_checkable
 
 import aiohttp
+import msgspec
 import orjson
 
 from dra_access.connection import Connection
@@ -132,7 +133,8 @@ class HttpApi:
     async def _send(self, method: str, path: str, body: Json | None, *, content_type: str, accept: str) -> Json:
         target = Target.of(path)
         action = f"{VERBS[method]} {target.resource} {target.object}".strip()
-        payload = None if body is None else orjson.dumps(body)
+        # orjson refuses numbers of more than 64 bits, and a HoldSet counts memory in billionths of a byte.
+        payload = None if body is None else msgspec.json.encode(body)
         seconds = min(REQUEST_SECONDS + len(payload or b"") // BYTES_PER_SECOND, LONGEST_SECONDS)
         try:
             headers = {"Content-Type": content_type, "Accept": accept}

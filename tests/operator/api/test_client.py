@@ -60,6 +60,14 @@ async def test_a_patch_says_of_what_type_it_is(api: HttpApi, server: Server) -> 
     ]
 
 
+async def test_a_number_of_more_than_64_bits_is_sent_and_comes_back_as_a_float(api: HttpApi, server: Server) -> None:
+    body = {"memory": 256 * 2**30 * 10**9}
+    server.answers = [web.json_response(body)]
+
+    assert await api.request("POST", "/apis/dra-scheduler.dev/v1alpha1/holdsets", body) == body
+    assert server.requests[0][3] == b'{"memory":274877906944000000000}'
+
+
 async def test_an_error_says_what_was_tried(api: HttpApi, server: Server) -> None:
     server.answers = [refusal(409, reason="Because")]
 

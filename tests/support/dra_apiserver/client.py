@@ -6,9 +6,7 @@ import re
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-import orjson
-
-from dra_apiserver.object_store import StoredChange
+from dra_apiserver.object_store import StoredChange, copied
 from dra_apiserver.patching import merged
 from dra_apiserver.served_kinds import custom_kind
 from dra_apiserver.server import MemoryServer
@@ -94,9 +92,9 @@ class MemoryApi:
         self, method: str, path: str, body: Json | None = None, *, content_type: str = JSON, accept: str = JSON
     ) -> Json:
         """Return the answer. Raises `ApiError`."""
-        self.calls.append((VERBS[method], path, _copy(body or {})))
+        self.calls.append((VERBS[method], path, copied(body or {})))
         self._meet(method, path, is_applied=False)
-        answer = _copy(self.server.call(method, path, body, content_type, accept))
+        answer = copied(self.server.call(method, path, body, content_type, accept))
         self._meet(method, path, is_applied=True)
         if method not in {"GET", "DELETE"} and "dryRun=" not in path:
             self.learn(answer)
@@ -111,7 +109,7 @@ class MemoryApi:
         while True:
             news = self._news
             for event in () if path in self._mute else watch.poll():
-                yield _copy(event)
+                yield copied(event)
                 if event["type"] == "ERROR":
                     return
             if seconds:
@@ -177,8 +175,3 @@ class MemoryApi:
     def _wake(self, _: StoredChange | None = None) -> None:
         self._news.set()
         self._news = asyncio.Event()
-
-
-def _copy(value: Json) -> Json:
-    copied: Json = orjson.loads(orjson.dumps(value))
-    return copied

@@ -6,6 +6,9 @@ from collections.abc import Callable
 from operator import attrgetter
 from typing import NamedTuple
 
+import msgspec
+import orjson
+
 from dra_apiserver.served_kinds import ServedKind
 from dra_apiserver.statuses import expired
 from dra_kube.api import Json
@@ -27,6 +30,12 @@ class StoredChange(NamedTuple):
     def object(self) -> Json:
         """The object as it is now, or was last."""
         return self.after or self.before or {}
+
+
+def copied(value: Json) -> Json:
+    """Return the value as it comes out of JSON. As on the real server, a number beyond 64 bits becomes a float."""
+    copy: Json = orjson.loads(msgspec.json.encode(value))
+    return copy
 
 
 def key_of(value: Json) -> Key:

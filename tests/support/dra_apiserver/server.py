@@ -8,12 +8,10 @@ from http import HTTPStatus
 from typing import NamedTuple
 from urllib.parse import parse_qsl, unquote
 
-import orjson
-
 from dra_apiserver.garbage import GarbageCollector
 from dra_apiserver.kind_rules import with_defaults
 from dra_apiserver.object_reads import MemoryWatch, listed, shown
-from dra_apiserver.object_store import Key, ObjectStore, key_of, with_metadata
+from dra_apiserver.object_store import Key, ObjectStore, copied, key_of, with_metadata
 from dra_apiserver.object_writes import ObjectWrites
 from dra_apiserver.patching import applied, merged, strategically_merged
 from dra_apiserver.pod_writes import PodWrites
@@ -85,7 +83,7 @@ class MemoryServer:
         try:
             if method == "GET":
                 return 200, self._get(path, accept)
-            answer = self._write(method, path, orjson.loads(orjson.dumps(body)) if body else {}, content_type)
+            answer = self._write(method, path, copied(body) if body else {}, content_type)
         except StatusError as error:
             answer = error.code, error.status
         self._finish()
@@ -110,7 +108,7 @@ class MemoryServer:
 
     def put(self, manifest: Json) -> Json:
         """Let an object be there as it is written, with its status and its namespace. Another UID is another object."""
-        value = orjson.loads(orjson.dumps(manifest))
+        value = copied(manifest)
         kind = self.kind_of(value)
         if kind.is_namespaced:
             self.add_namespace(value["metadata"].setdefault("namespace", "default"))
