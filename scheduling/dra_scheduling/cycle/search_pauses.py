@@ -42,6 +42,8 @@ class SearchPauses:
 
     def __init__(self, state: Mapping[str, PausedSearch]) -> None:
         self._by_job = dict(state)
+        self._recent, self._looked_at = set(state), -inf
+        """The jobs whose pauses were not over at the last look, and when that was."""
         # No part of the state: a signature holds pod classes, which are forgotten when a recording begins.
         self._by_signature: dict[Hashable, PausedSearch] = {}
 
@@ -58,6 +60,7 @@ class SearchPauses:
     def forget(self, uid: str) -> None:
         """Forget a job that has found victims, is bound or is gone."""
         self._by_job.pop(uid, None)
+        self._recent.discard(uid)
 
     def is_paused(self, preemptor: Preemptor, now: float) -> bool:
         """Whether the job's own last search keeps it from another."""
@@ -76,12 +79,15 @@ class SearchPauses:
             return None
         # The searcher may have been woken since, by a change that this job came too late for.
         shared = self._by_job[preemptor.uid] = replace(shared, restart_at=self._by_job[shared.searcher].restart_at)
+        self._recent.add(preemptor.uid)
         return SearchResult(message=shared.message, retry_at=shared.retry_at)
 
     def next_turn(self, preemptor: Preemptor, now: float) -> SearchTurn:
         """Return where the job's search goes on, and with how many others it shares the steps."""
         own = self._by_job.get(preemptor.uid)
-        others = {one.searcher for one in self._by_job.values() if now < one.until} - {preemptor.uid}
+        jobs = self._recent if now >= self._looked_at else self._by_job
+        self._recent, self._looked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
+        others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid}
         return SearchTurn(searched={} if own is None else own.searched, jobs=1 + len(others))
 
     def pause(self, preemptor: Preemptor, turn: SearchTurn, result: SearchResult, now: float) -> SearchResult:
@@ -97,6 +103,7 @@ class SearchPauses:
             restart_at=restart_at if restart_at < inf else None,
             is_enforced=bool(result.searched) or seconds >= SHORTEST_PAUSE_SECONDS,
         )
+        self._recent.add(preemptor.uid)
         if paused.is_enforced:
             for signature in [key for key, one in self._by_signature.items() if one.until <= now]:
                 del self._by_signature[signature]

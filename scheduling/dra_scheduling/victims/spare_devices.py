@@ -14,7 +14,7 @@ class SpareDevices:
     def __init__(self, occupants: Occupants) -> None:
         self._occupants = occupants
         self._on: dict[str, float] = occupants.table(SpareDevices)
-        for node in occupants.on.keys() - self._on.keys():
+        for node in occupants.on.keys() - self._on.keys() if len(self._on) < len(occupants.on) else ():
             self._on[node] = self._count(node)
         self._most = max(self._on.values(), default=0)
         self.total = sum(self._on.values())
