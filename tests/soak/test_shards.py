@@ -12,6 +12,7 @@ from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice
+from dra_soak.cluster_objects import instance_type, node_pool
 from dra_soak.network import FaultRates
 from dra_soak.replica import Replica
 from dra_soak.sharded_site import SHARDS, ShardedSite, shard_labels
@@ -280,5 +281,51 @@ def test_only_the_default_shard_writes_the_default_queue_and_templates_of_fracti
         await sleep(30)
         assert [name for _, name in site.server.objects("resourceclaimtemplates")] == ["gpu-fraction-0.5"]
         assert {name for name, path in written if "/queues/" in path or "templates" in path} == {"default"}
+
+    site.run(story)
+
+
+@pytest.mark.parametrize("moved", ["node", "pool"])
+def test_a_shard_launches_in_its_own_pool_and_keeps_a_machine_that_leaves_its_view(moved) -> None:
+    site = site_of(gpus=0, DRA_LEASE_SECONDS="60")
+    site.replicas["binder"].environment["DRA_ROLES"] = "binder,nodeclaims,kwok"
+    pool = node_pool(3)
+    pool["spec"]["template"].setdefault("metadata", {}).setdefault("labels", {}).update(shard_labels("a"))
+    for one in (instance_type(), pool):
+        site.server.put(one)
+
+    async def story(site):
+        for shard in "ab":
+            site.add_pod(shard, shard)
+        await sleep(30)
+        ((_, machine),) = site.server.objects("nodeclaims")
+        assert site.places() == {"a": machine, "b": ""}
+        site.remove_pod("b")
+        if moved == "node":
+            site.move(f"/api/v1/nodes/{machine}", "b")
+        else:
+            patch = {"spec": {"template": {"metadata": {"labels": shard_labels("b")}}}}
+            site.server.call("PATCH", site.server.path_of(pool), patch, MERGE_PATCH)
+        await sleep(200)
+        assert site.places() == {"a": machine}
+        assert [one["metadata"].get("deletionTimestamp") for one in site.server.objects("nodeclaims").values()] == [
+            None
+        ]
+
+    site.run(story)
+
+
+def test_each_shard_records_past_usage_in_its_own_object() -> None:
+    site = site_of(DRA_LEASE_SECONDS="60")
+    for shard, record in (("a", "shard-a"), ("default", "default")):
+        add_queue(site, f"of-{shard}", shard, 2)
+        site.server.put(manifest("dra-scheduler.dev/v1alpha1", "QueueUsage", record, spec={"interval": "10s"}))
+
+    async def story(site):
+        for shard in ("a", "default"):
+            site.add_pod(shard, shard, meta={"labels": {QUEUE_LABEL: f"of-{shard}"}})
+        await sleep(40)
+        records = {name: [*one["status"]["queues"]] for (_, name), one in site.server.objects("queueusages").items()}
+        assert records == {"shard-a": ["of-a"], "default": ["of-default"]}
 
     site.run(story)
