@@ -247,7 +247,7 @@ async def an_allocation_cannot_change(talk: Conversation) -> None:
         422,
         "ok",
     ]
-    assert await claims.delete(claim)
+    assert await claims.delete(await claims.get(claim.key))
     assert reserve(user, user | OTHER) == 422
     claim = await claims.replace_status(await claims.get(claim.key), ResourceClaimStatus())
     await claims.replace_finalizers(claim, ())
