@@ -4,6 +4,7 @@ import os
 import queue
 import signal
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
@@ -11,7 +12,9 @@ from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
 
 def started(work: Callable[[], object], seconds: int = 60) -> tuple[ProcessCopy, queue.SimpleQueue]:
     results = queue.SimpleQueue()
-    return ProcessCopy(work, results.put, seconds), results
+    # As in the operator, it is not the main thread that forks.
+    with ThreadPoolExecutor(1) as thread:
+        return thread.submit(ProcessCopy, work, results.put, seconds).result(), results
 
 
 def test_it_works_on_a_snapshot_and_changes_nothing_here() -> None:
