@@ -25,7 +25,7 @@ class HardSearch(msgspec.Struct, frozen=True):
 
     name: str
     world: Callable[[int], Json]
-    small: Json = msgspec.field(default_factory=lambda: {"cpu": "100m"})
+    small: Json = msgspec.field(default_factory=lambda: {"cpu": "100m", "namespace": "small"})
 
 
 class Waited(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -98,8 +98,8 @@ def run(search: HardSearch, nodes: int, *, in_background: bool) -> Waited:
 
 
 def _warm_up(turns: TimedTurns, small: Json) -> None:
-    """Decide a small pod and one that never fits, as any scheduler has that has run for a while."""
-    pods = {"first": small, "large": {**small, "cpu": 9_999}}
+    """Decide a small pod and one with a claim that never fits, as any scheduler has that has run for a while."""
+    pods = {"first": small, "large": {"gpus": 1, "cpu": 9_999, "queue": "own"}}
     made = objects({"pods": pods})
     turns.arrive(turns.monotonic(), made)
     turns.run_until(lambda: turns.decided.keys() >= pods.keys())
