@@ -216,14 +216,14 @@ class Election:
         return self._stands_back
 
     async def _take_or_renew(self) -> bool:
+        if self._superior and await self._is_superseded():
+            return False
         # Nearly always the Lease is as this replica left it, and reading it first would only take time.
         written, self._written = self._written, None
         if written is not None and self._leadership.is_leading:
             with suppress(MissingError):
                 if await self._claim(written, written["spec"]):
                     return True
-        if self._superior and await self._is_superseded():
-            return False
         try:
             lease = await self._api.request("GET", f"{self._collection}/{self._name}")
         except MissingError:

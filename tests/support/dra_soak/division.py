@@ -14,7 +14,7 @@ SHARDS = ("default", "east")
 MOVES_A_STEP = 0.3
 
 
-class Division:
+class TwoShards:
     """Create it before the first node. A tree of queues and its workloads share a shard."""
 
     def __init__(self, world: SoakWorld, plan: SoakPlan) -> None:

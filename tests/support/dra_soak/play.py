@@ -14,7 +14,7 @@ from dra_histories.failures import told
 from dra_histories.plans import Step
 from dra_soak.checker.loose_ends import idle_jobs, leftovers
 from dra_soak.checker.soak_checker import SoakChecker
-from dra_soak.division import Division
+from dra_soak.division import TwoShards
 from dra_soak.network import Network
 from dra_soak.outside import SoakOutside
 from dra_soak.plans import SoakPlan
@@ -66,7 +66,7 @@ class _Game:
         if on_change:
             server.store.listeners.append(lambda change: on_change(self._loop.now, change))
         self._network = Network(server, self._loop)
-        self._division = Division(self._world, plan) if plan.is_sharded else None
+        self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
         self._storms = Storms(self._world, self._network, plan, self._checker)
 
