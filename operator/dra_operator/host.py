@@ -1,6 +1,6 @@
 """What the operator takes from its machine: clocks, ids and a thread. No other module reads them.
 
-`Runtime` is given a `Host`, and every task that it starts inherits it. So several operators can run in one process,
+`Runtime` is given an `OperatorHost`, and every task that it starts inherits it. So several can run in one process,
 each with clocks of its own, which is how they are tested on a virtual clock.
 """
 
@@ -23,7 +23,7 @@ COLLECTION_PART = 0.002
 """A collection stops every thread, so collections take this part of the time at most."""
 
 
-class Host:
+class OperatorHost:
     """The real machine."""
 
     def monotonic(self) -> float:
@@ -90,7 +90,7 @@ class Host:
             seconds = self.cpu_seconds() - started
 
 
-HOST: ContextVar[Host] = ContextVar("host", default=Host())  # noqa: B039  it has no state
+HOST: ContextVar[OperatorHost] = ContextVar("host", default=OperatorHost())  # noqa: B039  it has no state
 
 
 def monotonic() -> float:

@@ -18,7 +18,7 @@ from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import Permission, missing, needed, needed_by_provider, needed_in_management_cluster
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
-from dra_operator.host import HOST, Host, monotonic
+from dra_operator.host import HOST, OperatorHost, monotonic
 from dra_operator.logs import announce, log
 from dra_operator.metrics import DEVICES, PUBLISHED_DEVICES, WATCH_VERSION
 from dra_operator.pacing import Clock, LevelGate
@@ -94,7 +94,7 @@ class Runtime:
         stop_process: Callable[[], None] | None = None,
         clock: Clock = monotonic,
         provider: MachineProvider | None = None,
-        host: Host | None = None,
+        host: OperatorHost | None = None,
         transport: Transport | None = None,
     ) -> None:
         if host is not None:

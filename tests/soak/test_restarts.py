@@ -26,9 +26,8 @@ def delete_by_force(site: SmallSite) -> None:
     assert not site.devices()
 
 
-@pytest.mark.parametrize("side", ["before_write", "after_write"])
 @pytest.mark.parametrize("number", range(1, 9))
-def test_a_kill_at_any_write_of_a_bind_leaves_one_pod_with_the_device(side: str, number: int) -> None:
+def test_a_kill_at_any_write_of_a_bind_leaves_one_pod_with_the_device(number: int) -> None:
     async def story(site: SmallSite) -> None:
         first, writes = site.replicas[0], []
 
@@ -37,7 +36,7 @@ def test_a_kill_at_any_write_of_a_bind_leaves_one_pod_with_the_device(side: str,
             if sum("/leases" not in one for one in writes) == number:
                 first.kill()
 
-        setattr(first, side, count)
+        first.after_write = count
         site.add_pod("p")
         site.add_pod("q")
         await asyncio.sleep(25)

@@ -21,7 +21,7 @@ from dra_bench.visitors import Visitors
 from dra_controlplane.client import path_of
 from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
-from dra_operator.host import Host
+from dra_operator.host import OperatorHost
 from dra_soak.claim_controller import ClaimController
 from dra_soak.network import Network
 from dra_soak.replica import Replica
@@ -98,11 +98,11 @@ def _play(nodes: int, minutes: int) -> Churn:
     site, mib = VirtualSite(nodes), list[float]()
 
     async def story() -> None:
-        Host().collect_seldom()
+        OperatorHost().collect_seldom()
         site.replica.start()
         await asyncio.sleep(1)
-        Host().settle_memory()
-        collecting = asyncio.create_task(Host().collect_garbage())
+        OperatorHost().settle_memory()
+        collecting = asyncio.create_task(OperatorHost().collect_garbage())
         for due in _steps(site.visitors, minutes, partial(resident_mib, os.getpid()), mib, lambda _: None):
             await asyncio.sleep(due - site.loop.time())
         collecting.cancel()

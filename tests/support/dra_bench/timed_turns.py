@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from dra_bench.clock import frozen_heap
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource
-from dra_operator.host import HOST, Host
+from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread
@@ -33,7 +33,7 @@ from dra_scheduling.wire import KubernetesObject
 LONGEST_SECONDS = 300.0
 
 
-class TimedTurns(Host):
+class TimedTurns(OperatorHost):
     """A leading scheduler. `arrived` and `decided` have the times of pods by name; `placed` have a place or promise."""
 
     def __init__(self, objects: Iterable[KubernetesObject], *, in_background: bool = True, plans: bool = False) -> None:

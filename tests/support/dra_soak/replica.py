@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 
 import structlog
 
-from dra_operator.host import HOST, Host
+from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS
 from dra_operator.roles.scheduler.scheduling_thread import SchedulingThread
 from dra_operator.runtime import Runtime
@@ -178,7 +178,7 @@ class _Turns:
             self._take_turn_soon()
 
 
-class _Life(Host):
+class _Life(OperatorHost):
     """One process, and the machine as it sees it."""
 
     def __init__(self, replica: Replica, settings: Settings, dice: Random) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 import pytest
 
-from dra_operator.host import HOST, Host
+from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.binder.success_writer import LONGEST_DELAY, SuccessWriter
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestSpec, BindRequestStatus
@@ -75,7 +75,7 @@ class Busy:
 def play(story: Callable) -> None:
     loop = VirtualLoop()
 
-    class Clock(Host):
+    class Clock(OperatorHost):
         monotonic = staticmethod(loop.time)
 
     async def whole() -> None:
