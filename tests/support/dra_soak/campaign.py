@@ -127,9 +127,9 @@ def find_planted(names: list[str], limits: Limits, workers: int) -> int:
             else:
                 missed += 1
         figures = f"{counts['hours']:.2f} | {counts['CPU seconds']:.1f}"
-        print(f"| `{name}` | {PLANTED[name].text} | {found} | {figures} |", flush=True)
         if _signals:
             return 1
+        print(f"| `{name}` | {PLANTED[name].text} | {found} | {figures} |", flush=True)
     return int(bool(missed))
 
 

@@ -50,6 +50,10 @@ async def _read_as_unbound(pods, key):
     return pod and replace(pod, spec=replace(pod.spec, node_name=""))
 
 
+async def _keep_claim(_, claim, __):
+    return claim
+
+
 async def _never_delete_holds(writer, key, wanted) -> None:
     if wanted is not None:
         await _WRITE_HOLDS(writer, key, wanted)
@@ -89,6 +93,10 @@ PLANTED = {
         {"dra_binder.barrier.Member.seconds_to_wait": _nothing, "dra_binder.barrier.Member.arrive": lambda _: True},
     ),
     "no-undo": Plant("a failed bind keeps its claims", {"dra_binder.binder.release": _nothing_later}),
+    "no-finalizer": Plant(
+        "a claim is allocated without its finalizer",
+        {"dra_operator.api.binder_ports.KubeClaims.replace_finalizers": _keep_claim},
+    ),
     "no-resume": Plant(
         "a new leader does not take up the binds of the last one",
         {"dra_operator.roles.binder.binding.Binding.lead": _nothing},
