@@ -46,7 +46,14 @@ class ProcessCopy(Generic[T]):
         finally:
             os.close(writing)
         self._lock, self._has_ended = threading.Lock(), False
-        threading.Thread(target=self._wait, args=(reading, done), name="process copy", daemon=True).start()
+        try:
+            threading.Thread(target=self._wait, args=(reading, done), name="process copy", daemon=True).start()
+        except RuntimeError as error:
+            # The copy has taken the last process id that the container may have.
+            self.kill()
+            os.close(reading)
+            os.waitpid(self.pid, 0)
+            raise OSError(str(error)) from error
 
     def kill(self) -> None:
         """End the copy if it still runs."""

@@ -3,9 +3,12 @@
 import os
 import queue
 import signal
+import threading
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+import pytest
 
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
 
@@ -34,6 +37,16 @@ def test_an_error_a_kill_and_the_deadline_end_without_a_result() -> None:
     assert started(lambda: 1 / 0)[1].get() is None
     assert started(signal.pause, seconds=1)[1].get() is None
     killed.kill()
+
+
+def test_without_a_thread_to_wait_for_it_there_is_no_copy(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(_: threading.Thread) -> None:
+        raise RuntimeError("can't start new thread")
+
+    monkeypatch.setattr(threading.Thread, "start", refuse)
+
+    with pytest.raises(OSError, match="new thread"):
+        ProcessCopy(signal.pause, print, seconds=5)
 
 
 def test_it_keeps_no_connection_open() -> None:
