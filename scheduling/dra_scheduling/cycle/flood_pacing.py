@@ -91,8 +91,10 @@ class FloodPacing:
         return is_dear
 
     def outranks_others(self, entry: QueueEntry, now: float) -> bool:
-        """Whether a recent pod of another tenant has a lower priority, and so is not to get room first."""
-        return now < self._shared_until and entry.priority > self._least_priority
+        """Whether a pod with a lower priority may get room first: a recent one of another tenant, or one of its own."""
+        own = self._crowds[entry.tenant].terms.least_priority
+        is_above_own = own is not None and entry.priority > own
+        return is_above_own or (now < self._shared_until and entry.priority > self._least_priority)
 
     def note_other(self, entry: QueueEntry, now: float) -> None:
         """Take note that a pod is ready which is not paced."""
@@ -151,7 +153,11 @@ class FloodPacing:
             for number in range(min(size, len(crowd.paced))):
                 self._began, self._due = now, now + LONGEST_PAUSE * (1 + PAUSE_FACTOR)
                 first = self.first(tenant) if number < size // 2 else None
-                yield first or next(iter(crowd.paced.values()))
+                entry, least = first or next(iter(crowd.paced.values())), crowd.terms.least_priority
+                crowd.terms.least_priority = (
+                    min(entry.priority, least) if number and least is not None else entry.priority
+                )
+                yield entry
 
 
 def _is_current(crowd: _Flood, ticket: int, uid: str) -> bool:

@@ -113,6 +113,8 @@ class FloodTerms(msgspec.Struct, kw_only=True):
     dear: int = 0
     floods: bool = False
     kinds: tuple[str, ...] = ()
+    least_priority: int | None = None
+    """Of its pods that entered the order in the last call."""
 
 
 class PacingState(Value, frozen=True, kw_only=True):

@@ -94,3 +94,15 @@ def test_a_loop_that_goes_on_from_a_snapshot_paces_alike() -> None:
 
     for _ in range(3):
         assert other.decide(world.now) == world.scheduler.decide(world.now)
+
+
+def test_within_a_flood_room_goes_to_the_higher_priority() -> None:
+    world = FloodedWorld(FLOODS["fitting"], pods=0)
+    world.run()
+    world.put(*objects({"pods": {f"h{number}": {"cpu": f"{1 + number}m", "priority": 5} for number in range(40)}}))
+    world.run(1)
+
+    world.put(*objects({"nodes": {"m": {"cpu": 64, "has": {"pods": 40}}}}))
+    world.run(1)
+
+    assert ({name[0] for name in world.placed}, world.victims) == ({"h"}, [])
