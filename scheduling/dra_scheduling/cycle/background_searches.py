@@ -194,8 +194,12 @@ class BackgroundSearches(LoopPart):
     def end(self, key: str, *, is_in_vain: bool = False) -> None:
         """Forget a search, and let the pods try again that have waited behind it."""
         self._running.pop(key, None)
-        if self.by_key.pop(key, None) is None:
+        if (ended := self.by_key.pop(key, None)) is None:
             return
+        if self._queue.pacing.floods(ended.tenant):
+            # Its other searches go to the end of the line.
+            for other in [other for other, one in self.by_key.items() if one.tenant == ended.tenant]:
+                self.by_key[other] = self.by_key.pop(other)
         self._in_vain.pop(key, None)
         if is_in_vain:
             self._in_vain[key] = None
@@ -211,13 +215,18 @@ class BackgroundSearches(LoopPart):
         return bool(self._running)
 
     def _next_key(self) -> str | None:
-        """Return the job that is due a turn: that with a finding, else the most important one that waits."""
+        """Return the job that is due a turn: that with a finding, else the most important one that waits.
+
+        Searches that are repeated, and those of floods, only have a turn at the head of the line. They may never end.
+        """
         for key, one in self._running.items():
             if key != PLAN:
                 return key if one.has_ended else None
-        waiting = () if self._running else self.by_key
+        if self._running or not self.by_key:
+            return None
         floods, by_key = self._queue.pacing.floods, self.by_key
-        return max(waiting, key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority), default=None)
+        new = (key for key, one in by_key.items() if not (one.is_repeated or floods(one.tenant)))
+        return max((next(iter(by_key)), *new), key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority))
 
     def _note(self, change: ClusterEvent) -> None:
         for one in self._running.values():

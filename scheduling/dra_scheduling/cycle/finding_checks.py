@@ -82,9 +82,7 @@ def as_victims(cluster: Cluster, result: SearchResult) -> FoundVictims:
     return FoundVictims(
         places=as_places(found.assignments),
         reason=found.reason,
-        units=tuple(
-            FoundUnit(tuple(one.uid for one in unit.occupants), unit.tier, unit.is_surplus) for unit in found.units
-        ),
+        units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(cluster, one.node) for one in found.assignments},
@@ -140,13 +138,17 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     pods = occupants_of(units)
     if any(unit.tier == FREE and not one.is_leaving for unit in units for one in unit.occupants):
         return None
+    places = {place for unit in found.units for place in zip(unit.uids, unit.nodes, strict=True)}
+    if any((one.uid, one.node) not in places for one in pods):
+        # A nominee has been placed elsewhere.
+        return None
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
     moves: dict[str, Assignment] = {}
     with cluster.statement() as statement:
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
         trials.evict_only(pods)
         assignments = checked_places(cluster, statement, found.places, preemptor.pods)
-        if not assignments or _can_spare_any(trials, units, [one for one in assignments if one.node in changed]):
+        if not assignments or _can_spare_any(trials, units, assignments, changed):
             return None
         if found.reason == CONSOLIDATE:
             moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
@@ -172,6 +174,11 @@ def _as_place(assignment: Assignment) -> FoundPlace:
     return FoundPlace(assignment.pod.metadata.uid, assignment.node, devices)
 
 
+def _as_unit(unit: Unit) -> FoundUnit:
+    uids, nodes = zip(*((one.uid, one.node) for one in unit.occupants), strict=True)
+    return FoundUnit(uids, unit.tier, unit.is_surplus, nodes)
+
+
 def _checked_place(cluster: Cluster, pod: Pod | None, place: FoundPlace) -> Assignment | None:
     if pod is None or isinstance(resolved := usable_claims(cluster, pod), Refusal):
         return None
@@ -192,13 +199,12 @@ def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
             yield Unit(members, unit.tier, unit.is_surplus)
 
 
-def _can_spare_any(trials: Trials, units: Sequence[Unit], doubtful: Sequence[Assignment]) -> bool:
-    """Whether a unit need not go because other pods have left the nodes of these assignments."""
-    nodes = {one.node for one in doubtful}
-    for unit in units if nodes else ():
+def _can_spare_any(trials: Trials, units: Sequence[Unit], assignments: Sequence[Assignment], changed: set[str]) -> bool:
+    """Whether a unit need not go because other pods have left the changed nodes."""
+    for unit in units if changed else ():
         own = {one.node for one in unit.occupants}
-        if unit.tier != FREE and own <= nodes:
+        if unit.tier != FREE and own & changed:
             trials.evict_only(occupants_of(other for other in units if other is not unit))
-            if trials.still_fit([one for one in doubtful if one.node in own]):
+            if trials.still_fit([one for one in assignments if one.node in own]):
                 return True
     return False

@@ -248,8 +248,8 @@ class SchedulingQueue:
                 self._let_try(uid, self._entries[uid], now)
 
     def has_waiting(self, change: ClusterEvent) -> bool:
-        """Whether any pod waits for a change of these kinds."""
-        return bool(self.sets) or any(mask & change for mask in self._by_wake)
+        """Whether any pod waits for a change of these kinds, or may do so once its search has ended."""
+        return bool(self.sets) or any(mask & change or not mask for mask in self._by_wake)
 
     def wake_nominated(self, node_claim: str, now: float) -> None:
         """Make the pods ready that wait for this NodeClaim, and only these."""

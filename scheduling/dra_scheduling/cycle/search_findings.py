@@ -30,11 +30,12 @@ class FoundRefusal(Value, frozen=True):
 
 
 class FoundUnit(Value, frozen=True):
-    """Victims that go together."""
+    """Victims that go together, and the node of each."""
 
     uids: tuple[str, ...]
     tier: Tier
     is_surplus: bool
+    nodes: tuple[str, ...]
 
 
 class FoundVictims(Value, frozen=True, kw_only=True):

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod
 from dra_scheduling.cluster.pod_refusals import present_class
@@ -27,7 +27,7 @@ from dra_scheduling.cycle.finding_checks import (
     refusals_of,
 )
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
-from dra_scheduling.cycle.queue import SchedulingQueue
+from dra_scheduling.cycle.queue import FREES_ROOM, SchedulingQueue
 from dra_scheduling.cycle.search_findings import SearchFinding
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement
@@ -41,6 +41,7 @@ from dra_scheduling.victims.settings import EvictionSettings
 
 MOST_GUARDS = 8
 """Of the jobs that wait for the background, so many keep others from their room."""
+MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
 
 
 class TurnSearch(PlaceSearch):
@@ -61,7 +62,9 @@ class TurnSearch(PlaceSearch):
             if placed:
                 return placed[0], 0
         result = decide_pod(cluster, pod, self._short(budget), hints)
-        return (self._refusals((pod,)).refusals[0], result[1]) if self._was_long else result
+        if not self._was_long:
+            return result
+        return self._refusals((pod,), fits=isinstance(result[0], Assignment)).refusals[0], result[1]
 
     def place_job(
         self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
@@ -77,7 +80,7 @@ class TurnSearch(PlaceSearch):
             return replace(hints(pod), nominated=nodes[pod.metadata.uid]) if pod.metadata.uid in nodes else hints(pod)
 
         result = super().place_job(cluster, trial, pods, self._short(budget), near if nodes else hints)
-        return self._refusals(pods) if self._was_long else result
+        return self._refusals(pods, fits=bool(result.assignments)) if self._was_long else result
 
     def find_victims(
         self,
@@ -110,9 +113,9 @@ class TurnSearch(PlaceSearch):
         if self._is_long():
             raise TooLongError
 
-    def _refusals(self, pods: Sequence[Pod]) -> JobPlacement:
-        """Return the refusals that were found in the background, after a short search has had no answer."""
-        if self._finding is None or not self._finding.refusals:
+    def _refusals(self, pods: Sequence[Pod], *, fits: bool) -> JobPlacement:
+        """Return the refusals that were found in the background, unless a search that was cut short says it `fits`."""
+        if fits or self._finding is None or not self._finding.refusals:
             raise TooLongError
         self.has_used_finding = True
         return JobPlacement(refusals=refusals_of(self._finding.refusals, pods))
@@ -138,9 +141,23 @@ def search_in_full(
 def current_finding(
     cluster: Cluster, own: LongSearch | None, pods: Sequence[Pod], hints: HintsOf
 ) -> SearchFinding | None:
-    """Return the finding of a search unless the job has changed since."""
-    found = None if own is None else own.finding
-    return found if found is not None and found.basis == job_basis(cluster, pods, hints, places_in(found)) else None
+    """Return the finding of a search unless the job has changed since, without the refusals that must not count."""
+    if own is None or (found := own.finding) is None:
+        return None
+    if found.basis != job_basis(cluster, pods, hints, places_in(found)):
+        return None
+    return (
+        replace(found, refusals=()) if own.missed & MAY_FIT_NOW and _refusal_harms(cluster, own, found, pods) else found
+    )
+
+
+def _refusal_harms(cluster: Cluster, own: LongSearch, found: SearchFinding, pods: Sequence[Pod]) -> bool:
+    """Whether an outdated refusal would evict, or end a promise whose victims are gone."""
+    at = cluster.placements
+    if held := [one for pod in pods if (one := at.promise_of(pod.metadata.uid)) is not None]:
+        return not any(map(at.awaits_victims, held))
+    # Where pods end all the time, a third search would miss as much as the second, even in the loop.
+    return not own.stale and bool(places_in(found))
 
 
 def would_overtake(

@@ -13,6 +13,7 @@ from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes
 from dra_cases.victim_fleets import full, with_gangs
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
+from dra_scheduling.cycle.flood_pacing import SMALL_CROWD
 from dra_scheduling.cycle.plan_batch import PlanSettings
 from dra_scheduling.cycle.record import event_line, header_line, read_header, read_line
 from dra_scheduling.cycle.scheduler import Scheduler
@@ -281,3 +282,118 @@ def test_small_pods_are_placed_during_a_plan_which_names_only_pods_that_are_left
     orders = [order for one in decisions for order in one.node_claims]
     nominated = {one.pod.metadata.name for order in orders for one in order.nominated}
     assert nominated == {f"p{number}" for number in range(8)} - set(deleted)
+
+
+def put_pod(world: BackgroundWorld, name: str, said: Json) -> None:
+    world.put(*(one for one in objects({"pods": {name: said}}) if isinstance(one, Pod)))
+
+
+def finish_all(world: BackgroundWorld) -> None:
+    for _ in range(6):
+        world.finish() if world.searches.started else world.run(2)
+
+
+def test_a_protection_that_ends_during_a_search_in_vain_is_noticed() -> None:
+    old = {"runs": "n", "gpus": 1, "queue": "other"}
+    pods = {"old": old | {"is": "non-preemptible"}, "new": {"gpus": 1, "queue": "own"}}
+    world = searching({"nodes": {"n": {"gpus": 1}}, "quotas": {"own": 1, "other": 0}, "pods": pods}, readings=0)
+    put_pod(world, "old", old)
+
+    finish_all(world)
+
+    assert world.victims == ["old"]
+
+
+def two_full_racks() -> BackgroundWorld:
+    """Return a gang that is hard to refuse: the GPUs of either rack suffice, but it packs only without a victim."""
+    said = tight_gang(priority=10, fleet="9:r0 8:r0 8:r0 8:r0 9:r1 8:r1 8:r1 8:r1")
+    said["pods"] |= {f"v{node}": {"gpus": 1, "runs": f"n{node}"} for node in (1, 5)}
+    return searching(said, readings=0)
+
+
+def test_nobody_is_evicted_for_a_gang_that_fits_elsewhere_by_now() -> None:
+    world = two_full_racks()
+    (chosen,) = world.searches.started[0][1].victims.units[0].uids
+    world.remove(Pod, *{"v1", "v5"} - {chosen})
+    world.finish_evictions()
+
+    finish_all(world)
+
+    assert (len(world.gang()), world.victims) == (8, [])
+
+
+def test_a_gang_keeps_its_promise_if_its_victims_go_during_a_search() -> None:
+    world = two_full_racks()
+    world.finish()
+    world.put(*objects({"nodes": {"small": {}}}))
+    world.run(2)
+    assert (len(world.victims), len(world.searches.started)) == (1, 1)
+    world.finish_evictions()
+
+    decisions = world.finish()
+
+    assert not any(one.withdrawn_promises for one in decisions)
+    finish_all(world)
+    assert (len(world.gang()), len(world.victims)) == (8, 1)
+
+
+def test_a_gang_on_several_nodes_stays_if_another_pod_has_made_room() -> None:
+    running = {"gpus": 1, "by": "plugin"}
+    pods = {f"{name}{node}": running | {"runs": f"n{node}", "group": name} for name in "xy" for node in (0, 1)}
+    pods |= {"top": running | {"runs": "n0", "priority": 20}, "new": {"gpus": 2, "by": "plugin", "priority": 10}}
+    pods["new"]["selector"] = {"t/rack": "r0"}
+    said = racks("3:r0 2:r1", served_by="plugin") | {"groups": {"x": {"min": 2}, "y": {"min": 2}}, "pods": pods}
+    world = searching(said, readings=0)
+    world.remove(Pod, "top")
+
+    finish_all(world)
+
+    assert len(world.victims) == 2
+
+
+def test_a_nominee_that_has_found_another_node_is_no_victim() -> None:
+    pods = {"old": {"gpus": 1, "runs": "n0", "by": "plugin"}, "mid": {"gpus": 1, "by": "plugin", "priority": 5}}
+    world = BackgroundWorld(racks("1:r0", served_by="plugin") | {"pods": pods}, readings=10**4)
+    world.run()
+    world.ports["deadlines"].readings = 0
+    world.add(high={"gpus": 1, "by": "plugin", "priority": 10, "selector": {"t/rack": "r0"}})
+    assert "mid" in [uid for unit in world.searches.started[0][1].victims.units for uid in unit.uids]
+    world.ports["deadlines"].readings = 10**4
+    world.put(*objects({"nodes": {"n1": racks("1:r0 1:r1", served_by="plugin")["nodes"]["n1"]}}))
+    world.run(1)
+    world.bind(world.requests["mid"])
+
+    finish_all(world)
+
+    assert set(world.victims) == {"old"}
+
+
+@pytest.mark.parametrize("crowd", [0, SMALL_CROWD])
+def test_searches_that_are_in_vain_again_and_again_starve_no_other(crowd: int) -> None:
+    hopeless = {f"h{size}": {"gpus": size, "by": "name", "priority": 10, "namespace": "b"} for size in (9, 10)}
+    said = tight_gang()
+    world = searching(said | {"pods": hopeless | {"low": {"runs": "n0"}}}, readings=0)
+    world.add(**{f"f{number}": {"cpu": 999 + number} for number in range(crowd)})
+    world.add(**said["pods"])
+
+    for number in range(6):
+        world.put(*objects({"nodes": {f"m{number}": {"gpus": 1}}}))
+        world.run(2)
+        world.finish()
+
+    assert len(world.gang()) == 8
+
+
+def test_a_repeated_search_does_not_wait_for_all_those_of_a_flood() -> None:
+    large = {"gpus": 9, "by": "name", "priority": 10}
+    world = searching(racks("8:r0") | {"pods": {"own": large, "low": {"runs": "n0"}}}, readings=0)
+    world.finish()
+    world.add(**{f"f{one}": large | {"gpus": 10 + one, "namespace": "b"} for one in range(SMALL_CROWD + 10)})
+    world.put(*objects({"nodes": {"m": {"gpus": 1}}}))
+    del world.says["own"]
+
+    for _ in range(3):
+        world.run(2)
+        world.finish()
+
+    assert "own" in world.says
