@@ -20,7 +20,7 @@ DEAR_TURNS = 16
 """It floods once it has had so many more dear turns than others, and until it has made up for them."""
 KNOWN_KINDS = 64
 BATCH, SMALL_BATCH = 16, 2
-"""The pods of one call of `decide`: while it is alone, and while other tenants have pods."""
+"""The pods of one call of `decide`: if it has the call to itself, and if other pods are ready."""
 SHARED_SECONDS = 5.0
 """For so long after a pod of another tenant became ready, floods take only a part of the time."""
 PAUSE_FACTOR, LONGEST_PAUSE = 4.0, 1.0
@@ -136,7 +136,7 @@ class FloodPacing:
         """Return when paced pods have turns; at once after a call with some, to see how long it took."""
         return 0.0 if self._began is not None else self._due if any(one.paced for one in self._crowds.values()) else inf
 
-    def due_pods(self, now: float) -> Iterator[QueueEntry]:
+    def due_pods(self, now: float, *, are_others_ready: bool) -> Iterator[QueueEntry]:
         """Yield the pods that enter the order in this call; each is to leave the state before the next is asked for.
 
         Every other one is that which has waited here longest. Or the first ones, woken again and again, would keep
@@ -149,7 +149,7 @@ class FloodPacing:
         if now < self._due:
             return
         for tenant, crowd in self._crowds.items():
-            size = SMALL_BATCH if is_shared and len(crowd.paced) > BATCH else BATCH
+            size = SMALL_BATCH if is_shared and are_others_ready and len(crowd.paced) > BATCH else BATCH
             for number in range(min(size, len(crowd.paced))):
                 self._began, self._due = now, now + LONGEST_PAUSE * (1 + PAUSE_FACTOR)
                 first = self.first(tenant) if number < size // 2 else None

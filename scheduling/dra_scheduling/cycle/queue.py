@@ -166,7 +166,7 @@ class SchedulingQueue:
         if self.pacing.is_idle:
             return []
         self._ring(now)
-        return [self._admit(entry) for entry in self.pacing.due_pods(now)]
+        return [self._admit(entry) for entry in self.pacing.due_pods(now, are_others_ready=self.ready > 0)]
 
     def pace(self, entries: Iterable[QueueEntry]) -> None:
         """Take those of these pods out of the order that are ready, and whose tenant floods."""

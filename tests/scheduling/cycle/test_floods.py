@@ -7,7 +7,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.flood_pacing import CROWD, DEAR_TURNS, SMALL_BATCH
+from dra_scheduling.cycle.flood_pacing import BATCH, CROWD, DEAR_TURNS, SMALL_BATCH
 from dra_scheduling.cycle.record import header_line, read_header
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.pods import Pod
@@ -106,3 +106,13 @@ def test_within_a_flood_room_goes_to_the_higher_priority() -> None:
     world.run(1)
 
     assert ({name[0] for name in world.placed}, world.victims) == ({"h"}, [])
+
+
+def test_a_burst_has_full_batches_between_the_pods_of_other_tenants() -> None:
+    world = FloodedWorld(FLOODS["fitting"])
+    world.scheduler.decide(world.now)
+    world.put(*objects({"pods": {"x": {"cpu": "1m", "namespace": "b"}}}))
+
+    sizes = [len(world.scheduler.decide(world.now).assignments) for _ in range(2)]
+
+    assert sizes == [SMALL_BATCH + 1, BATCH]
