@@ -6,7 +6,7 @@ from http import HTTPStatus
 import msgspec
 
 from dra_binder.barrier import RECHECK_SECONDS
-from dra_binder.plan import Bound
+from dra_binder.plan import Bound, binding_state
 from dra_binder.preparation import in_short, seconds_between
 from dra_binder.progress import Progress
 from dra_binder.rehearsal import quota_shortage, rehearse
@@ -15,6 +15,7 @@ from dra_binder.stops import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
 from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.revocations import pod_version
 
 NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
 
@@ -38,7 +39,8 @@ class EvictionAttempt:
         if self._progress.request.phase == PENDING:
             return Evicted()
         stop = (
-            await self._rehearse()
+            await self._revoked()
+            or await self._rehearse()
             or await self._for_each_victim(self._dry_run)
             or await self._progress.wait_while(self._seconds_at_barrier)
             or await self._for_each_victim(self._evict)
@@ -49,6 +51,13 @@ class EvictionAttempt:
         self._progress.since = self._ports.clock.now()
         await self._progress.write_status(PENDING, f"waiting for victims to terminate: {names or 'those of the gang'}")
         return Evicted()
+
+    async def _revoked(self) -> Bound | Stop | None:
+        """Ask the server, not the cache: unlike a Binding, an eviction cannot name the version of the promised pod."""
+        request = self._progress.request
+        if not pod_version(request):
+            return None
+        return binding_state(request, await read_pod(self._ports.pods, request.pod_key))
 
     async def _rehearse(self) -> Bound | Stop | None:
         progress = self._progress

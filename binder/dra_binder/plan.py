@@ -36,6 +36,7 @@ from dra_scheduling.model.pods import (
     claim_keys,
     claim_names,
 )
+from dra_scheduling.model.revocations import is_revoked
 
 SPECIAL_INFIX = "-extended-resources-"
 NAME_LENGTH = 63
@@ -136,7 +137,7 @@ def binding_state(request: BindRequest, pod: Pod | None) -> Bound | GiveUp | Gon
         return GiveUp(f"pod {pod.key} has ended already ({pod.status.phase})")
     if pod.metadata.is_deleting:
         return GiveUp(f"pod {pod.key} is being deleted")
-    return None
+    return GiveUp(f"BindRequest {request.key} came too late, and is revoked") if is_revoked(request, pod) else None
 
 
 def awaited_claims(request: BindRequest) -> tuple[ObjectKey, ...]:

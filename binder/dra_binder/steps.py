@@ -19,6 +19,7 @@ from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, Resou
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kept_queue import kept_queue, with_kept_queue
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.revocations import revocation_of
 
 MAX_CONFLICTS = 5
 LAST_DECISION = "dra-scheduler.dev/last-decision"
@@ -160,7 +161,11 @@ async def bind(ports: Ports, request: BindRequest, plan: Plan) -> Bound | Stop:
         return end
     if isinstance(end.found, ApiError):
         raise end.found
-    return binding_state(request, end.found) or Retry(str(end.error))
+    state = binding_state(request, end.found)
+    if state is None and end.found is not None and revocation_of(end.found) != revocation_of(plan.pod):
+        # A new leader has written to the pod, and spared this request.
+        return await bind(ports, request, msgspec.structs.replace(plan, pod=end.found))
+    return state or Retry(str(end.error))
 
 
 async def read_pod(pods: PodBinder, key: ObjectKey) -> Pod | None:

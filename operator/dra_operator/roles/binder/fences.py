@@ -15,6 +15,7 @@ from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leases import Leadership
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.revocations import revocation_of
 
 
 class LeadersApi:
@@ -74,15 +75,15 @@ class FencedPods(KubePods):
         self._open = bindings
 
     async def bind(self, pod: Pod, node: str, version: str = "") -> None:
-        """Bind the pod at its newest version."""
+        """Bind the pod at its newest version, unless that has a revocation which the caller has not seen."""
         shown = self._open.shown(pod.key)
-        version = (shown if shown and shown.metadata.uid == pod.metadata.uid else pod).metadata.resource_version
+        version = (shown if shown and _stands_for(shown, pod) else pod).metadata.resource_version
         for _ in range(MAX_CONFLICTS):
             try:
                 return await self._post(pod, node, version)
             except ConflictError:
                 found = await self.get(pod.key)
-                is_waiting = found.metadata.uid == pod.metadata.uid and not found.spec.node_name
+                is_waiting = _stands_for(found, pod) and not found.spec.node_name
                 if not is_waiting or found.metadata.resource_version == version:
                     raise
                 version = found.metadata.resource_version
@@ -101,3 +102,7 @@ class FencedPods(KubePods):
                 unanswered.pop(uid, None)
             raise
         unanswered.pop(uid, None)
+
+
+def _stands_for(other: Pod, pod: Pod) -> bool:
+    return other.metadata.uid == pod.metadata.uid and revocation_of(other) == revocation_of(pod)

@@ -9,8 +9,10 @@ import msgspec
 from dra_binder.turns import Turns
 from dra_kube.api import Api
 from dra_kube.errors import ApiError
+from dra_kube.retry import Backoff, RetryPolicy, retry
 from dra_operator.host import new_id
 from dra_operator.logs import log
+from dra_operator.roles.scheduler.late_writes import revoke_late_writes
 from dra_operator.roles.scheduler.stored_request import InstalledCrd, StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache
@@ -18,13 +20,16 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.kept_queue import with_kept_queue
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.revocations import pod_version, with_pod_version
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 
 WITHDRAW_AGAIN_SECONDS = 5.0
+DOUBTS = RetryPolicy(attempts=10, backoff=Backoff(0.5, 16.0))
+"""The pauses add up to more than the minute after which the API server gives a request up."""
 
 _log = log("bindrequests")
 
@@ -39,9 +44,10 @@ class Reports(msgspec.Struct, frozen=True, kw_only=True):
 class _GroupWrites:
     """The writes of one group so far. It `is_incomplete` once a member is certain to have no BindRequest."""
 
-    __slots__ = ("gang_id", "is_incomplete", "results", "size")
+    __slots__ = ("gang_id", "is_in_term", "is_incomplete", "results", "size")
 
-    def __init__(self, size: int) -> None:
+    def __init__(self, size: int, is_in_term: Callable[[], bool] = lambda: True) -> None:
+        self.is_in_term = is_in_term
         self.size = size
         self.gang_id = new_id()
         self.results: list[tuple[Assignment, WriteResult]] = []
@@ -71,10 +77,11 @@ class BindRequestWriter:
         self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = Turns()
+        self._has_unrevoked = False
 
-    def submit(self, group: BindGroup) -> None:
-        """Write the decisions down soon: all of them, or none stays."""
-        writes = _GroupWrites(len(group.members))
+    def submit(self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True) -> None:
+        """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
+        writes = _GroupWrites(len(group.members), is_in_term)
         for member in group.members:
             self._waiting.put_nowait(partial(self._write_member, member, writes))
 
@@ -87,6 +94,17 @@ class BindRequestWriter:
         while True:
             work = await self._waiting.get()
             await work()
+            self._waiting.task_done()
+
+    async def finish(self, seconds: float) -> bool:
+        """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
+        try:
+            async with asyncio.timeout(seconds):
+                await self._waiting.join()
+        except TimeoutError:
+            return False
+        self._may_write = lambda: False
+        return not self._has_unrevoked
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
@@ -111,16 +129,45 @@ class BindRequestWriter:
         pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id, self._gpu)
         wanted = with_kept_queue(wanted, assignment.queue)
         line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
+
+        def is_wanted() -> bool:
+            return writes.is_in_term() and self._is_wanted(pod)
+
+        async with self._turns.at(pod.key):
+            wanted = with_pod_version(wanted, (self._cache.get(Pod, pod.key) or pod).metadata.resource_version)
+            try:
+                is_there = await stored.put(wanted, self._cache.get(BindRequest, pod.key), is_wanted)
+                result = WriteResult.DONE if is_there else WriteResult.DROPPED
+            except ApiError as error:
+                line.warning("could not write a BindRequest", error=str(error))
+                self._reports.refused(pod, str(error))
+                result = result_of(error)
+            if stored.is_in_doubt and await self._end_doubt(pod, wanted, stored, is_wanted):
+                result = WriteResult.DONE
+        if result is WriteResult.DONE:
+            line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
+        return result
+
+    async def _end_doubt(
+        self, pod: Pod, wanted: BindRequest, stored: StoredRequest, is_wanted: Callable[[], bool]
+    ) -> bool:
+        """Revoke the writes without an answer before the pod's room is freed; return whether one has arrived."""
+
+        async def attempt() -> bool:
+            if not is_wanted():
+                return False
+            found = await stored.read()
+            is_bound = await revoke_late_writes(self._api, self._cache.get(Pod, pod.key) or pod, found, is_wanted)
+            return is_bound or (found is not None and _is_same_decision(found, wanted))
+
         try:
-            async with self._turns.at(pod.key):
-                if not await stored.put(wanted, self._cache.get(BindRequest, pod.key), lambda: self._is_wanted(pod)):
-                    return WriteResult.DROPPED
+            return await retry(
+                attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self._reports.ended(pod, WriteResult.UNSETTLED)
+            )
         except ApiError as error:
-            line.warning("could not write a BindRequest", error=str(error))
-            self._reports.refused(pod, str(error))
-            return result_of(error)
-        line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
-        return WriteResult.DONE
+            self._has_unrevoked = True
+            _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
+            return False
 
     async def _settle(self, member: Assignment, result: WriteResult, writes: _GroupWrites) -> WriteResult:
         """Delete a request of an incomplete gang. If that fails, the binder gives it up after a while."""
@@ -160,6 +207,13 @@ class BindRequestWriter:
             and not current.metadata.is_deleting
             and not current.spec.node_name
         )
+
+
+def _is_same_decision(found: BindRequest, wanted: BindRequest) -> bool:
+    def marks(one: BindRequest) -> tuple[object, ...]:
+        return one.pod_uid, pod_version(one), one.spec.selected_node, one.spec.promise, one.spec.gang
+
+    return found.phase != FAILED and marks(found) == marks(wanted)
 
 
 def _devices(assignment: Assignment) -> list[str]:

@@ -235,9 +235,11 @@ class SchedulerRole:
         self._thread.inbox.put(Stop())
         await HOST.get().join_thread(self._thread, seconds)
         self._background.stop()
-        has_ended, _, _ = await asyncio.gather(binds, self._holds.finish(seconds), self._usage.finish(seconds))
+        has_ended, has_written, _, _ = await asyncio.gather(
+            binds, self._writer.finish(seconds), self._holds.finish(seconds), self._usage.finish(seconds)
+        )
         is_revoked = self._leadership.was_handed_over or self._taken_over == self._term
-        self._leadership.may_hand_over = has_ended and is_revoked
+        self._leadership.may_hand_over = has_ended and has_written and is_revoked
         if self._recording is not None and not self._thread.is_alive():
             self._recording.close()
 
@@ -317,7 +319,7 @@ class SchedulerRole:
             if self._plain.takes(group):
                 self._plain.submit(group.members[0], partial(self._leads_in, self._deciding))
             else:
-                self._writer.submit(group)
+                self._writer.submit(group, partial(self._leads_in, self._deciding))
         for order in decisions.node_claims:
             self._orders.submit(order)
         for claim in decisions.withdrawn:

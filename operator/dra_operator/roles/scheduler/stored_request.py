@@ -15,6 +15,7 @@ from dra_operator.logs import log
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kept_queue import kept_queue, with_kept_queue
+from dra_scheduling.model.revocations import pod_version, with_pod_version
 from dra_scheduling.wire import InvalidObjectError, read_as, write
 from dra_scheduling.wire.carried_fields import with_carried_decision
 
@@ -61,7 +62,7 @@ class StoredRequest:
         attempts = count()
 
         async def attempt() -> bool:
-            return is_wanted() and await self._write_over(cached if next(attempts) == 0 else await self._read(), wanted)
+            return is_wanted() and await self._write_over(cached if next(attempts) == 0 else await self.read(), wanted)
 
         def failed(error: ApiError, times: int) -> None:
             _log.debug("the BindRequest was not written", bindrequest=str(self._key), error=str(error), attempt=times)
@@ -72,7 +73,7 @@ class StoredRequest:
         """Delete the BindRequest, unless it holds another decision by now."""
 
         async def attempt() -> None:
-            found = await self._read()
+            found = await self.read()
             if found is not None and is_meant(found):
                 await self._delete(found, resourceVersion=found.metadata.resource_version)
 
@@ -115,7 +116,8 @@ class StoredRequest:
             message = f"the API server dropped {lost}; apply the BindRequest CRD of this release"
             raise ApiError(f"store bindrequest {self._key}", 0, reason="FieldPruned", message=message)
 
-    async def _read(self) -> BindRequest | None:
+    async def read(self) -> BindRequest | None:
+        """Return the BindRequest as the server holds it now, in one attempt."""
         try:
             return self._decode(await self._api.request("GET", BIND_REQUESTS.object_path(self._key)))
         except MissingError:
@@ -144,4 +146,5 @@ def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
         labels={**found.metadata.labels, **wanted.metadata.labels},
         owner_references=wanted.metadata.owner_references,
     )
-    return with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
+    successor = with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
+    return with_pod_version(successor, pod_version(wanted))

@@ -5,20 +5,20 @@ from collections.abc import Callable, Container, Iterator
 from contextlib import aclosing, suppress
 from functools import partial
 
-from dra_binder.direct import revoke_bindings
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Kind, Resource
 from dra_kube.retry import Backoff, RetryPolicy, retry
-from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.leases import Leadership
 from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
 from dra_operator.logs import log
+from dra_operator.roles.scheduler.late_writes import revoke_late_writes
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import METADATA, WatchingApi
 from dra_operator.watch.freshness import NAMES_ONLY, list_pages
 from dra_operator.watch.session import version_of
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 
@@ -69,23 +69,25 @@ class Takeover:
 
     def _may_be_in_flight(self, pod: Pod) -> bool:
         spec = pod.spec
-        is_excluded = spec.node_name or spec.resource_claims or spec.scheduling_gates or pod.metadata.is_deleting
+        is_excluded = spec.node_name or spec.scheduling_gates or pod.metadata.is_deleting
         return spec.scheduler_name in self._settings.scheduler_name and not is_excluded
 
     async def _revoke(self, pods: Iterator[Pod]) -> int:
-        """Revoke the Bindings of pods; return how many of them may have been bound first."""
+        """Revoke the late writes for pods; return how many of them may have been bound first."""
         unknown = 0
         for pod in pods:
             if not self._leadership.is_leading:
                 break
             try:
-                unknown += not await retry(
-                    partial(revoke_bindings, KubePods(self._api), pod), REVOCATIONS, asyncio.sleep
-                )
+                unknown += await retry(partial(self._revoke_one, pod), REVOCATIONS, asyncio.sleep)
             except ApiError as error:
                 unknown += 1
-                _log.warning("could not revoke the last leader's Bindings", pod=str(pod.key), error=str(error))
+                _log.warning("could not revoke the last leader's writes", pod=str(pod.key), error=str(error))
         return unknown
+
+    async def _revoke_one(self, pod: Pod) -> bool:
+        seen = self._cache.get(BindRequest, pod.key)
+        return await revoke_late_writes(self._api, pod, seen, lambda: self._leadership.is_leading)
 
     async def _catch_up_with_pods(self) -> None:
         for name in sorted(self._settings.scheduler_name):

@@ -9,6 +9,7 @@ from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, R
 from dra_operator.watch.cache import Cache
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.revocations import POD_VERSION
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 
@@ -123,13 +124,13 @@ async def test_a_bind_request_that_is_gone_by_now_is_written_anew(world: World) 
     assert world.api.verbs() == ["replace", "create"]
 
 
-async def test_an_unclear_answer_to_a_write_that_was_applied_is_no_second_write(world: World) -> None:
+async def test_an_unclear_answer_to_a_write_that_was_applied_is_no_second_request(world: World) -> None:
     world.api.faults.append(Fault(verb="create", path="", error=UnclearError("create", 500), is_applied=True))
 
     await world.decide()
 
     assert world.told == ["Done"]
-    assert world.api.verbs() == ["create"]
+    assert world.api.verbs() == ["create", "patch"]
 
 
 async def test_an_unclear_answer_to_a_write_that_was_lost_is_written_again(world: World) -> None:
@@ -138,7 +139,7 @@ async def test_an_unclear_answer_to_a_write_that_was_lost_is_written_again(world
     await world.decide()
 
     assert world.told == ["Done"]
-    assert world.api.verbs() == ["create", "create"]
+    assert world.api.verbs() == ["create", "create", "patch"]
 
 
 async def test_a_busy_server_is_asked_again(world: World) -> None:
@@ -207,4 +208,4 @@ async def test_what_others_put_on_a_failed_bind_request_stays(world: World) -> N
     await world.decide("n2")
 
     assert world.request().metadata.labels == {"team": "a", "selected-node": "n2"}
-    assert world.request().metadata.annotations == {"note": "b"}
+    assert world.request().metadata.annotations == {"note": "b", POD_VERSION: "1/1"}

@@ -18,6 +18,7 @@ from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.model.bindrequests import PREEMPT, BindPromise, BindRequest, GroupClaims, Victim, VolumeBinding
+from dra_scheduling.model.revocations import POD_VERSION
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as, write
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_decision
@@ -106,6 +107,7 @@ async def test_a_gang_that_may_be_complete_is_left_to_the_binder(world: World) -
     world.api.faults += [
         Fault(verb="create", path="", error=UnclearError("create", 500), is_applied=True),
         Fault(verb="get", path="", error=ApiError("get", 401)),
+        Fault(verb="get", path="", error=ApiError("get", 401)),
     ]
 
     assert await world.write(*GANG) == {"a": "Refused", "b": "Done", "c": "Done"}
@@ -120,7 +122,7 @@ async def test_a_promise_is_replaced_by_the_next_decision(world: World, pruned: 
 
     await world.write(ALONE)
 
-    assert [(one.spec.promise, one.metadata.annotations) for one in world.requests()] == [(None, {})]
+    assert [(one.spec.promise, *one.metadata.annotations) for one in world.requests()] == [(None, POD_VERSION)]
     assert verb in world.api.verbs()
 
 

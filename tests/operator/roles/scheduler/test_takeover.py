@@ -48,8 +48,8 @@ async def test_a_new_leader_waits_for_its_watch_to_show_the_last_binding() -> No
     await takeover
 
 
-@pytest.mark.parametrize(("was_handed_over", "touched"), [(True, []), (False, ["plain"])])
-async def test_only_bindings_that_may_be_on_their_way_are_revoked(*, was_handed_over: bool, touched: list[str]) -> None:
+@pytest.mark.parametrize(("was_handed_over", "touched"), [(True, []), (False, ["plain", "with-claim"])])
+async def test_only_writes_that_may_be_on_their_way_are_revoked(*, was_handed_over: bool, touched: list[str]) -> None:
     replica = Replica()
     replica.leadership.was_handed_over = was_handed_over
 

@@ -1,0 +1,154 @@
+"""A BindRequest arrives after its room has gone to another pod. The node has one GPU, of a device plugin."""
+
+import asyncio
+from collections.abc import Callable
+
+import pytest
+
+from dra_histories.checker.events import NodeSet
+from dra_histories.manifests import manifest, node_objects
+from dra_kube.api import MERGE_PATCH, Json
+from dra_soak.replica import Replica
+from dra_soak.small_site import SmallSite
+
+REQUESTS = "/apis/scheduling.run.ai/v1alpha2/namespaces/default/bindrequests"
+PODS = "/api/v1/namespaces/default/pods"
+
+
+def plugin_site(roles: str = "scheduler,binder", **environment: str) -> SmallSite:
+    site = SmallSite(gpus=0, DRA_ROLES=roles, DRA_BIND_REQUESTS="all", **environment)
+    (node,) = node_objects(NodeSet(name="node", gpus=1, has_dra=False, rack=0))
+    site.server.put(node)
+    site.server.put(manifest("scheduling.k8s.io/v1", "PriorityClass", "high", value=10))
+    return site
+
+
+def start_binder(site: SmallSite) -> Replica:
+    binder = Replica(site.network, "c", site.dice, {"DRA_ROLES": "binder", "DRA_LEASE_SECONDS": "90"})
+    binder.start()
+    return binder
+
+
+def hold_requests(site: SmallSite, blow: Callable[[], None]) -> list[Json]:
+    """Answer the creations of the BindRequest `p` with 500, and return them for the test to deliver."""
+    held: list[Json] = []
+    handle = site.server.handle
+
+    def hold(method: str, path: str, body: Json | None, *rest: str) -> tuple[int, Json]:
+        if body is None or (method, path, body.get("metadata", {}).get("name")) != ("POST", REQUESTS, "p"):
+            return handle(method, path, body, *rest)
+        held.append(body)
+        blow()
+        return 500, {"message": "etcdserver: request timed out"}
+
+    site.server.handle = hold  # type: ignore[method-assign]
+    return held
+
+
+def deliver(site: SmallSite, request: Json) -> None:
+    del site.server.handle
+    site.server.call("POST", REQUESTS, request)
+
+
+def outcome(site: SmallSite) -> Json:
+    return site.server.call("GET", f"{REQUESTS}/p")["status"]
+
+
+@pytest.mark.parametrize("is_binder_behind", [False, True])
+def test_the_request_of_a_paused_leader_fails(*, is_binder_behind: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        first, second = site.replicas
+        binder = start_binder(site)
+
+        def pause_at_the_request(_: str, path: str) -> None:
+            if path == REQUESTS:
+                first.before_write = None
+                first.pause(40)
+
+        await asyncio.sleep(1)
+        first.before_write = pause_at_the_request
+        site.add_pod("p")
+        await asyncio.sleep(1)
+        site.add_pod("q", priorityClassName="high")
+        await asyncio.sleep(1)
+        binder.hold_back("pods", 45 * is_binder_behind)
+        await asyncio.sleep(60)
+        assert second.leads
+        assert site.bound() == {"q"}
+        assert "revoked" in outcome(site)["reason"]
+
+        site.server.call("DELETE", f"{PODS}/q", {"gracePeriodSeconds": 0})
+        await asyncio.sleep(30)
+        assert site.bound() == {"p"}
+        assert not binder.failures
+
+    plugin_site("scheduler").run(story)
+
+
+@pytest.mark.parametrize(("blow", "elects"), [("kill", "true"), ("stop", "true"), ("", "true"), ("", "false")])
+def test_a_request_without_an_answer_fails(blow: str, elects: str) -> None:
+    async def story(site: SmallSite) -> None:
+        first = site.replicas[0]
+
+        def befall() -> None:
+            if len(held) == 1:
+                site.add_pod("q", priorityClassName="high")
+                getattr(first, blow, lambda: None)()
+
+        held = hold_requests(site, befall)
+        site.add_pod("p")
+        await asyncio.sleep(55)
+        assert site.bound() == {"q"}
+        deliver(site, held[0])
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+        assert "revoked" in outcome(site)["reason"]
+
+    site = plugin_site(DRA_LEADER_ELECT=elects, DRA_EVICTION="off")
+    if elects == "false":
+        del site.replicas[1]
+    site.run(story)
+
+
+@pytest.mark.parametrize("is_binder_behind", [False, True])
+def test_a_late_promise_evicts_nobody(*, is_binder_behind: bool) -> None:
+    async def story(site: SmallSite) -> None:
+        first = site.replicas[0]
+        binder = start_binder(site)
+        site.add_pod("victim")
+        await asyncio.sleep(5)
+        site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
+        held = hold_requests(site, first.kill)
+        site.add_pod("p", priorityClassName="high")
+        await asyncio.sleep(5)
+        assert held[0]["spec"]["promise"]
+        site.server.call("PATCH", "/api/v1/nodes/node", {"spec": {"unschedulable": True}}, MERGE_PATCH)
+        binder.hold_back("pods", 45 * is_binder_behind)
+        await asyncio.sleep(30)
+        deliver(site, held[0])
+        await asyncio.sleep(30)
+        assert "deletionTimestamp" not in site.server.call("GET", f"{PODS}/victim")["metadata"]
+
+    plugin_site("scheduler").run(story)
+
+
+def test_a_request_that_the_new_leader_has_seen_is_carried_out_at_the_first_attempt() -> None:
+    async def story(site: SmallSite) -> None:
+        first = site.replicas[0]
+        binder = start_binder(site)
+        await asyncio.sleep(1)
+
+        def pause_at_the_binding(_: str, path: str) -> None:
+            if path.endswith("/binding"):
+                binder.before_write = None
+                first.kill()
+                binder.pause(25)
+
+        binder.before_write = pause_at_the_binding
+        site.add_pod("p")
+        await asyncio.sleep(30)
+        assert site.bound() == {"p"}
+        assert not outcome(site).get("failedAttempts")
+        assert "except" in str(site.server.call("GET", f"{PODS}/p")["status"]["conditions"])
+
+    plugin_site("scheduler").run(story)
