@@ -71,6 +71,8 @@ async def test_routes_answer_and_metrics_keep_type_and_labels(offers):
 
 async def test_an_old_metric_has_the_value_of_the_new_one():
     OUTCOMES.labels("assigned").inc()
+    # An operator that ran in this process has left a function behind the series.
+    DEVICES.remove("allocated")
     DEVICES.labels("allocated").set(3)
     DEVICES.labels("reserved").set(5)
 

@@ -75,9 +75,14 @@ def share(value: Value) -> None:
         _share_fields(value.status, "declared_features")
         force_setattr(value.status, "images", tuple(map(_image, value.status.images)))
     elif isinstance(value, ResourceSlice):
-        force_setattr(value.spec, "driver", _text(value.spec.driver))
-        for device in value.spec.devices:
-            _share_device(device)
+        share_parts(value)
+
+
+def share_parts(piece: ResourceSlice) -> None:
+    """Let a slice that nobody else has seen yet have the parts of slices before it where they are equal."""
+    force_setattr(piece.spec, "driver", _text(piece.spec.driver))
+    for device in piece.spec.devices:
+        _share_device(device)
 
 
 def share_with_former(pod: Pod, former: Pod) -> None:
