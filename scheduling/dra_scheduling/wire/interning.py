@@ -61,9 +61,7 @@ def share(value: Value) -> None:
     and 1024Mi, end up written like the first one.
     """
     if isinstance(value, Pod):
-        force_setattr(value, "metadata", _pod_metadata(value.metadata))
-        force_setattr(value, "spec", _pod_spec(value.spec))
-        force_setattr(value, "status", _pod_status(value.status))
+        share_pod(value)
         return
     if isinstance(metadata := getattr(value, "metadata", None), ObjectMeta):
         _share_metadata(metadata)
@@ -72,14 +70,26 @@ def share(value: Value) -> None:
     elif isinstance(value, BindRequest):
         _share_request(value)
     elif isinstance(value, Node):
-        _share_fields(value.status, "declared_features")
-        force_setattr(value.status, "images", tuple(map(_image, value.status.images)))
+        share_node(value)
     elif isinstance(value, ResourceSlice):
         share_parts(value)
 
 
+def share_pod(pod: Pod) -> None:
+    """Share a pod's metadata, spec and status."""
+    force_setattr(pod, "metadata", _pod_metadata(pod.metadata))
+    force_setattr(pod, "spec", _pod_spec(pod.spec))
+    force_setattr(pod, "status", _pod_status(pod.status))
+
+
+def share_node(node: Node) -> None:
+    """Share a node's features and images."""
+    _share_fields(node.status, "declared_features")
+    force_setattr(node.status, "images", tuple(map(_image, node.status.images)))
+
+
 def share_parts(piece: ResourceSlice) -> None:
-    """Let a slice that nobody else has seen yet have the parts of slices before it where they are equal."""
+    """Share the parts of a slice's devices."""
     force_setattr(piece.spec, "driver", _text(piece.spec.driver))
     for device in piece.spec.devices:
         _share_device(device)
