@@ -5,6 +5,7 @@ import sys
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import scheduler_of
 from dra_simulator.admission import BUILT_IN_PRIORITIES
 from dra_simulator.complete import World
 from dra_simulator.output import Block, counted
@@ -46,9 +47,9 @@ def left_out_blocks(world: World) -> list[Block]:
 
 
 def other_schedulers(cluster: Cluster) -> list[Block]:
-    """Return a line about the pending pods of other schedulers, if there are any."""
+    """Return a line about the pending pods of other schedulers, if there are any. Other shards do not count."""
     pods = (pod for pod in cluster.placements.pods.values() if not (pod.spec.node_name or pod.is_finished))
-    names = [pod.spec.scheduler_name for pod in pods if pod.spec.scheduler_name not in cluster.scheduler_names]
+    names = [pod.spec.scheduler_name for pod in pods if scheduler_of(pod) not in cluster.scheduler_names]
     if not names:
         return []
     flag = f"--scheduler-name {','.join(sorted({*cluster.scheduler_names, *names}))}"

@@ -62,3 +62,8 @@ def mention_shards(shards: Sequence[str], label: str, remedy: str) -> None:
     """Say that on standard error, if there are several."""
     if len(shards) > 1:
         sys.stderr.write(f"note: {shards_note(shards, label, remedy)}\n")
+
+
+def mention_empty_shard(shard: Shard) -> None:
+    """Say on standard error that no node is in this shard."""
+    sys.stderr.write(f"note: The shard {shard.name} has no nodes: none matches {shard.selector}.\n")

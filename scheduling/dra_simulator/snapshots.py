@@ -25,7 +25,7 @@ from dra_simulator.load import SUFFIXES, load
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.replicas import Workload
 from dra_simulator.scheduler_flags import topology_args_of
-from dra_simulator.shard_sight import ShardSight, mention_shards, shards_among
+from dra_simulator.shard_sight import ShardSight, mention_empty_shard, mention_shards, shards_among
 
 if TYPE_CHECKING:
     from dra_simulator.access import LiveCluster
@@ -77,6 +77,7 @@ class Snapshot:
         shard = settings.get("shard")
         self.shard = ShardSight(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
         """With `--shard`, the objects are those that its scheduler sees."""
+        self.reads_nodes = True
 
     @property
     def unchosen_shards(self) -> list[str]:
@@ -95,8 +96,13 @@ class Snapshot:
         return views[name]
 
     def mention_shards(self) -> None:
-        """Say on standard error that an answer about the whole cluster is not that of any scheduler."""
-        if "shard" in self.arguments:
+        """Say on standard error that an answer about the whole cluster is not that of any scheduler.
+
+        A chosen shard without nodes is mentioned too, since its name may be mistyped.
+        """
+        if self.shard is not None and self.reads_nodes and Node not in self.unseen and not self.by_key(Node):
+            mention_empty_shard(self.shard.scope.shard)
+        elif "shard" in self.arguments:
             mention_shards(self.unchosen_shards, self.shard_label, "add --shard NAME")
 
     @property
@@ -190,6 +196,7 @@ def snapshots(
     live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
     snapshot = Snapshot(arguments, "cluster", live.namespace)
     read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
+    snapshot.reads_nodes = not read or Node in read
     namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
     for changes in live.follow(*read, namespace=namespace, partial=bool(optional) or scope is not ReadScope.ALL):
         snapshot.unseen |= {kind.model for kind in live.unseen}

@@ -117,3 +117,18 @@ def test_other_commands_take_a_shard_or_say_that_they_have_none(dra, tmp_path, c
     assert ('"na"' in answer.out, "default/x" in answer.out, answer.err) == (True, False, "")
     main(["simulate", str(tmp_path / "cluster.json")])
     assert "dra dump --shard" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("command", ["gangs", "queues", "dump"])
+def test_a_mistyped_shard_is_not_taken_for_an_idle_one(dra, command) -> None:
+    assert f"The shard aa has no nodes: none matches {SHARD_LABEL}=aa" in dra(command, "--shard", "aa").err
+    assert not dra(command, "--shard", "a").err
+
+
+def test_pods_of_other_shards_are_not_offered_as_those_of_another_scheduler(dra) -> None:
+    assert "--scheduler-name" not in dra("queues", "--shard", "b", "-o", "wide").out
+
+
+def test_only_a_pod_without_a_node_is_sent_to_the_doctor(dra) -> None:
+    assert "dra doctor" in dra("explain", "pod/x", "-o", "wide").out
+    assert "dra doctor" not in dra("explain", "pod/q", "-o", "wide").out

@@ -60,3 +60,11 @@ def test_a_run_without_a_limit_ends_with_a_summary_at_sigterm() -> None:
 def test_what_a_planted_fault_replaces_still_exists(name: str) -> None:
     with PLANTED[name].patched():
         pass
+
+
+@pytest.mark.parametrize("words", [("--seed", 1, "--trace", "("), ("--seeds", 1, "--trace", "gang")])
+def test_a_trace_that_cannot_work_is_refused(words: tuple[object, ...]) -> None:
+    done = soak(*words)
+
+    assert done.returncode == 2
+    assert "error: --trace" in done.stderr

@@ -22,7 +22,8 @@ async def check_rights(cluster: ExaminedCluster, installation: Installation) -> 
     served = (*WATCHED, *await optional(cluster))
     if installation.deployments and installation.is_expected:
         startable = (one for one in installation.deployments if not one.refusal)
-        return list(await asyncio.gather(*(_of_account(cluster, one, served) for one in startable)))
+        # Shards share an account.
+        return list(dict.fromkeys(await asyncio.gather(*(_of_account(cluster, one, served) for one in startable))))
     to_install, to_run = await asyncio.gather(
         denied(cluster, _to_install(installation.local.namespace)), denied(cluster, needed(installation.local, served))
     )

@@ -96,7 +96,9 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
     view = snapshot.of_shard(name)
     item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key])
     nodes = f"{len(view.by_key(Node))} of {counted(len(snapshot.by_key(Node)), 'node')}"
-    note = f"Shard {name} has {nodes}, by the label {label}. `dra doctor` says whether it has a scheduler."
+    note = f"Shard {name} has {nodes}, by the label {label}."
+    if not pod.spec.node_name:
+        note += " `dra doctor` says whether it has a scheduler."
     return {**item, "shard": name}, [*blocks, note]
 
 

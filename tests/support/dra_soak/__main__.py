@@ -5,6 +5,7 @@ Exit status 0 if all invariants held, 1 if not. With --find-planted, 0 if every 
 
 import argparse
 import os
+import re
 import sys
 from math import inf
 
@@ -25,6 +26,12 @@ def main(words: list[str]) -> int:
     add("--plant", choices=PLANTED, help="plant this fault in the operator")
     add("--find-planted", action="store_true", help="plant each fault in turn, and report how soon it is found")
     options = parser.parse_args(words)
+    if options.trace is not None and options.seed is None:
+        parser.error("--trace needs --seed")
+    try:
+        re.compile(options.trace or "")
+    except re.error as error:
+        parser.error(f"--trace is no regular expression: {error}")
     if options.seed is not None:
         return tell(options.seed, options.plant, options.trace)
     limits = Limits(options.first, options.seeds, options.minutes, options.hours)
