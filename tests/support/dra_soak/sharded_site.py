@@ -11,6 +11,7 @@ from dra_kube.api import MERGE_PATCH, Json
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.network import Network
 from dra_soak.replica import Replica
+from dra_soak.small_site import STEADY
 from dra_soak.virtual_loop import VirtualLoop
 
 SHARDS = ("a", "b", "default")
@@ -33,7 +34,9 @@ class ShardedSite:
             self.add_node(name, name, gpus)
         roles = {name: {"DRA_ROLES": "scheduler", "DRA_SHARD": name} for name in SHARDS}
         roles["binder"] = {"DRA_ROLES": "binder"}
-        self.replicas = {name: Replica(self.network, name, self.dice, own | environment) for name, own in roles.items()}
+        self.replicas = {
+            name: Replica(self.network, name, self.dice, STEADY | own | environment) for name, own in roles.items()
+        }
 
     def run(self, story: Callable[["ShardedSite"], Awaitable[None]]) -> None:
         """Start the replicas, and play the story once they lead."""

@@ -11,6 +11,9 @@ from dra_soak.network import Network
 from dra_soak.replica import Replica
 from dra_soak.virtual_loop import VirtualLoop
 
+STEADY = {"DRA_BACKGROUND_SEARCHES": "false"}
+"""A story counts seconds, so no dice may delay a search."""
+
 
 class SmallSite:
     """Nobody but the operator and the test writes: a pod that is deleted stays until the test lets it go."""
@@ -21,7 +24,7 @@ class SmallSite:
         self.network = Network(self.server, self.loop)
         for one in (*classes(), *node_objects(NodeSet(name="node", gpus=gpus, has_dra=True, rack=0))):
             self.server.put(one)
-        self.replicas = [Replica(self.network, name, self.dice, environment) for name in "ab"]
+        self.replicas = [Replica(self.network, name, self.dice, STEADY | environment) for name in "ab"]
 
     def run(self, story: Callable[["SmallSite"], Awaitable[None]]) -> None:
         """Start both replicas, and play the story once one leads."""
