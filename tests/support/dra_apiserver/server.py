@@ -195,7 +195,8 @@ class MemoryServer:
             return self.version
         if (root := path.removeprefix("/apis/").removeprefix("/api/")) in self._roots:
             return _resource_list(root, self._roots[root])
-        if root.startswith(("apis", "/apis")) or any(one.startswith(f"{root}/") for one in self._roots):
+        is_group = "/" not in root and any(one.startswith(f"{root}/") for one in self._roots)
+        if is_group or root.startswith(("apis", "/apis")):
             return self._groups(root)
         kind, key, _, query = self._address(path)
         if key[1]:

@@ -1,5 +1,6 @@
 """Plays many seeds in several processes, and reports on them."""
 
+import gc
 import json
 import multiprocessing
 import re
@@ -173,6 +174,9 @@ def _prepare_worker() -> None:
 
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     signal.signal(signal.SIGVTALRM, give_up)
+    # The modules are most of what a collection would look at.
+    gc.freeze()
+    gc.set_threshold(50_000)
 
 
 def _work(seed: int, plant: str | None) -> Outcome:
