@@ -1,5 +1,6 @@
 """The test plays the operator, and makes the mistakes that no planted fault leads to."""
 
+import json
 from collections import Counter
 from random import Random
 
@@ -12,6 +13,7 @@ from dra_histories.manifests import DRIVER, RESOURCES, claim_spec, manifest
 from dra_histories.plans import Wish
 from dra_soak.checker.loose_ends import idle_jobs
 from dra_soak.checker.soak_checker import SoakChecker
+from dra_soak.cluster_objects import node_pool
 from dra_soak.stored import Stored
 from dra_soak.virtual_loop import VirtualLoop
 from dra_soak.world import SoakWorld
@@ -30,7 +32,7 @@ class Site:
         for name in "pq":
             LonePod(self.world, Wish(name, "Pod")).sync()
 
-    def bind(self, name: str, device: str, pool: str = "node") -> None:
+    def allocate(self, name: str, device: str, pool: str = "node") -> None:
         pod = self.stored.get("Pod", "default", name)
         results = [{"request": "gpu", "driver": DRIVER, "pool": pool, "device": device}]
         status = {"allocation": {"devices": {"results": results}}}
@@ -38,7 +40,15 @@ class Site:
         meta = {"namespace": "default"}
         self.stored.put(manifest(RESOURCES, "ResourceClaim", name, meta, spec=claim_spec(1), status=status))
         self.stored.patch(pod, {"status": {"extendedResourceClaimStatus": {"resourceClaimName": name}}}, "status")
+
+    def bind(self, name: str, device: str, pool: str = "node") -> None:
+        self.allocate(name, device, pool)
         self.server.call("POST", f"{PODS}/{name}/binding", {"metadata": {"name": name}, "target": {"name": "node"}})
+
+    def add_machine(self, name: str, *replaced: str) -> None:
+        notes = {"dra-scheduler.dev/replaces": json.dumps({"nodeClaims": replaced})} if replaced else {}
+        spec = node_pool(1)["spec"]["template"]["spec"]
+        self.stored.create(manifest("karpenter.sh/v1", "NodeClaim", name, {"annotations": notes}, spec=spec))
 
     @property
     def broken(self) -> str:
@@ -78,3 +88,39 @@ def test_a_pod_that_waits_beside_a_free_device_is_named() -> None:
     site.bind("p", "gpu-0")
 
     assert list(idle_jobs(site.stored, site.world.books, ())) == [("start", "q stays pending, though it has room")]
+
+
+@pytest.mark.parametrize(
+    ("replaced", "broken"),
+    [
+        (["old"], ""),
+        ([], "limit: new takes the NodePool over its limit"),
+        (["gone"], "limit: new takes the NodePool over its limit"),
+    ],
+)
+def test_only_a_replacement_may_exceed_the_limit_of_a_node_pool_and_not_for_good(replaced: list, broken: str) -> None:
+    site = Site()
+    site.world.save(node_pool(1))
+    site.add_machine("old")
+    site.add_machine("new", *replaced)
+    site.checker.look()
+
+    assert site.broken == broken
+    assert ("limit", "the NodePool stays over its limit") in site.checker.loose
+
+
+@pytest.mark.parametrize(
+    ("is_undone", "broken"), [(True, ""), (False, "leak: the bind of p has failed, and keeps claim p")]
+)
+def test_a_bind_whose_binding_was_refused_fails_only_after_its_undo(*, is_undone: bool, broken: str) -> None:
+    site = Site()
+    spec = {"podName": "p", "podUID": site.stored.get("Pod", "default", "p")["metadata"]["uid"], "selectedNode": "node"}
+    request = manifest("scheduling.run.ai/v1alpha2", "BindRequest", "p", {"namespace": "default"}, spec=spec)
+    site.stored.create(request)
+    site.allocate("p", "gpu-0")
+    site.checker.safety.answered("POST", f"{PODS}/p/binding", None, 403)
+    if is_undone:
+        site.stored.patch(site.stored.get("ResourceClaim", "default", "p"), {"status": {"reservedFor": None}}, "status")
+    site.stored.patch(request, {"status": {"phase": "Failed"}}, "status")
+
+    assert site.broken == broken

@@ -77,6 +77,7 @@ _REFUSALS = {
     "throttled": StatusError(429, "TooManyRequests", "Too many requests, please try again later."),
     "failed": StatusError(500, "InternalError", "etcdserver: request timed out"),
 }
+_DENIAL = StatusError(403, "Forbidden", 'admission webhook "policy.example.com" denied the request')
 
 
 @dataclass(kw_only=True, eq=False)
@@ -89,6 +90,8 @@ class Weather:
     cut_off_until: float = 0.0
     stale_until: dict[str, float] = field(default_factory=dict)
     """By the server's name of a kind: until then none of its events arrives, however often it is watched anew."""
+    expired_until: float = 0.0
+    """Until then no event arrives, and a watch that has missed one ends with 410."""
     before_write: WriteHook | None = None
     """Called with method and path when the process has decided on a write; a pause then holds the write back."""
     after_write: WriteHook | None = None
@@ -105,6 +108,8 @@ class Network:
         """Of every request with its moment: two runs with the same digest were the same."""
         self.tap: Callable[[str, str, bytes | None, int], None] | None = None
         """Told of method, path, body and status of each request that reaches the server."""
+        self.denies_until = 0.0
+        """Until then a webhook denies every Binding."""
         self.watches: defaultdict[str, dict[OpenWatch, None]] = defaultdict(dict)
         self._newest: dict[str, int] = {}
         self._first_version = server.store.version
@@ -117,7 +122,10 @@ class Network:
         self.requests += 1
         self.digest = zlib.crc32(payload or path.encode(), self.digest ^ hash(self.loop.now) & 0xFFFFFFFF)
         body = orjson.loads(payload) if payload else None
-        status, answer = self.server.handle(method, path, body, headers["Content-Type"], headers["Accept"])
+        if self.loop.now < self.denies_until and "/binding" in path:
+            status, answer = _DENIAL.code, _DENIAL.status
+        else:
+            status, answer = self.server.handle(method, path, body, headers["Content-Type"], headers["Accept"])
         if self.tap is not None:
             self.tap(method, path, payload, status)
         return HttpAnswer(status, orjson.dumps(answer), {})
@@ -312,6 +320,8 @@ class OpenWatch:
         if fault == "mute_watch":
             self._fall_silent()
             return
+        if events and self._world.now < link.weather.expired_until:
+            fault, self._lag = "expired_watch", link.weather.expired_until - self._world.now
         if fault == "lagging_watch":
             self._lag = link.delay()
         elif fault == "expired_watch":

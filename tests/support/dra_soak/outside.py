@@ -1,9 +1,10 @@
 """What users and hardware do in a soak: the steps of a history, and those that concern drivers and machines."""
 
 from dra_histories.checker import events as ev
-from dra_histories.plans import Step
+from dra_histories.controllers.pods import LonePod
+from dra_histories.plans import Step, Wish
 from dra_histories.play import Outside
-from dra_soak.cluster_objects import instance_type, node_pool
+from dra_soak.cluster_objects import MACHINE_GPUS, instance_type, node_pool
 from dra_soak.plans import SoakPlan
 from dra_soak.world import SoakWorld
 
@@ -39,6 +40,16 @@ class SoakOutside(Outside):
                 world.after(1, world.drop_workload, step.target)
             case _:
                 super().act(step)
+
+    def fill(self) -> None:
+        """Ask for every GPU. One that is taken only in the operator's memory leaves a pod waiting beside room."""
+        self._world.note(ev.Acted("fill", "the cluster"))
+        gpus = sum(one.gpus for one in self._nodes.values()) + self._machines * MACHINE_GPUS
+        queue = "fillers" if self._queues else ""
+        if queue:
+            self._set_queue(ev.QueueSet(queue, quota=gpus))
+        for index in range(gpus):
+            LonePod(self._world, Wish(f"filler{index}", "Pod", queue)).sync()
 
     def _taint(self, step: Step, workload) -> None:
         # The slices of machines are those of the role `kwok`.

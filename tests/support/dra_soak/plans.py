@@ -12,7 +12,7 @@ MACHINE_VERBS = {"terminate": 2, "drift": 1, "dud": 1}
 """A user deletes a NodeClaim or edits the NodePool, or for a while new machines never register."""
 MAY_SHARE = {"Pod", "Deployment", "Job", "Gang"}
 NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
-BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew": 1}
+BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew": 1, "expire": 2, "deny": 2}
 AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
@@ -122,7 +122,7 @@ def _blow(dice: Random, time: float, lease: int) -> Blow:
         if verb == "skew"
         else dice.choice([1, 8, 0.8 * lease, lease + 5, lease + 15, lease + 40])
     )
-    aim = dice.choice(AIMS)
+    aim = "/binding" if verb == "deny" else dice.choice(AIMS)
     return Blow(time, verb, aim, int(dice.expovariate(1 / 3 if aim else 1 / 16)), round(seconds, 1))
 
 

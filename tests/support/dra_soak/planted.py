@@ -113,7 +113,11 @@ PLANTED = {
         {"dra_operator.roles.scheduler.hold_writer.HoldWriter._replace": _never_delete_holds},
     ),
     "kept-machine": Plant(
-        "the provider reports a machine as deleted, and leaves it running",
-        {"dra_operator.roles.kwok.writer.KwokWriter.delete_node": _nothing_later},
+        "the node of a deleted machine stays",
+        # Either of the two is enough to remove it.
+        {
+            "dra_operator.roles.kwok.writer.KwokWriter.delete_node": _nothing_later,
+            "dra_operator.providers.writer.LaunchWriter.delete_node": _nothing_later,
+        },
     ),
 }

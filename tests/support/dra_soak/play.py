@@ -1,4 +1,4 @@
-"""Plays one seed: work under faults, then the wait for all that fits, and then the wait for an empty cluster."""
+"""Plays one seed: work under faults, then the waits for all that fits, for an empty cluster, and for a full one."""
 
 import asyncio
 import traceback
@@ -66,6 +66,7 @@ class _Game:
         if on_change:
             server.store.listeners.append(lambda change: on_change(self._loop.now, change))
         self._network = Network(server, self._loop)
+        self._network.tap = self._checker.safety.answered
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
         self._storms = Storms(self._world, self._network, plan, self._checker)
@@ -92,6 +93,9 @@ class _Game:
             self._outside.act(Step(0, "cancel", wish.name))
         await self._look()
         await self._until_none(lambda: [*checker.loose, *leftovers(world.stored)])
+        if not checker.violation:
+            self._outside.fill()
+            await self._until_none(lambda: idle_jobs(world.stored, world.books, ()))
 
     async def _look(self) -> None:
         await asyncio.sleep(LOOK_SECONDS)

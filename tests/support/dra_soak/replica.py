@@ -116,6 +116,11 @@ class Replica(Weather):
         self._befalls("hold_back", seconds)
         self.stale_until[kind] = max(self.stale_until.get(kind, 0.0), self.network.loop.now + seconds)
 
+    def expire(self, seconds: float) -> None:
+        """Let the watches miss all events for so long, and then have to list anew."""
+        self._befalls("expire", seconds)
+        self.expired_until = max(self.expired_until, self.network.loop.now + seconds)
+
     def note(self, line: str) -> None:
         """Add a line to the log, with the time of the world."""
         self.log.append(f"{self.network.loop.now:12.3f} {self.name} {line}")

@@ -85,6 +85,15 @@ class Stored:
             listener(change.before, change.after)
 
 
+def live_machines(stored: Stored) -> dict[str, dict]:
+    """Return the NodeClaims that are not being deleted, by name."""
+    return {key[1]: one for key, one in stored.of("NodeClaim").items() if "deletionTimestamp" not in one["metadata"]}
+
+
+def machine_limit(stored: Stored) -> int:
+    return sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
+
+
 def is_finished(pod: dict) -> bool:
     return pod["status"].get("phase") in {"Succeeded", "Failed"}
 

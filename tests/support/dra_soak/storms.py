@@ -87,6 +87,11 @@ class Storms:
                 replica.skew(blow.seconds, 1 + blow.seconds / 100)
             case "hold_back":
                 replica.hold_back(self._dice.choice(HELD_BACK), min(blow.seconds, LONGEST_HOLD_BACK))
+            case "expire":
+                replica.expire(min(blow.seconds, LONGEST_HOLD_BACK))
+            case "deny":
+                replica.counts["deny"] += 1
+                replica.network.denies_until = max(replica.network.denies_until, self._world.now + blow.seconds)
             case "pause" | "cut_off":
                 getattr(replica, blow.verb)(blow.seconds)
             case _:

@@ -8,16 +8,18 @@ from dra_histories.checker.books import Books
 from dra_histories.checker.room import idle_faults
 from dra_soak.checker.eviction_rights import has_ended
 from dra_soak.cluster_objects import FABRIC, FABRIC_DEVICES, MACHINE_GPUS, MACHINE_RACK
-from dra_soak.stored import Stored, devices_of
+from dra_soak.stored import Stored, devices_of, live_machines, machine_limit
 
 SPECIAL = "resource.kubernetes.io/extended-resource-claim"
 Faults = Iterator[tuple[str, str]]
 
 
 def loose_ends(stored: Stored, books: Books) -> Faults:
-    """Yield each leak and each gang in part. The sentence stays the same while its cause lasts."""
+    """Yield each leak, excess and gang in part. The sentence stays the same while its cause lasts."""
     for leaks in (_claims(stored), _holds(stored, books), _machines(stored, books), _terminating(stored)):
         yield from (("leak", text) for text in leaks)
+    if len(live_machines(stored)) > machine_limit(stored):
+        yield "limit", "the NodePool stays over its limit"
     for gang in books.gangs.values():
         # A budget or the brake may forbid to evict the rest.
         is_spared = gang.workload.budget or gang.lost_room or books.now < gang.waits_until
@@ -32,8 +34,7 @@ def idle_jobs(stored: Stored, books: Books, sharing: tuple[str, ...]) -> Faults:
         for hold in _all_holds(stored)
         if hold["kind"] == "reservation"
     ]
-    allowed = sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
-    names = [f"unlaunched-{index}" for index in range(allowed - len(stored.of("NodeClaim")))]
+    names = [f"unlaunched-{index}" for index in range(machine_limit(stored) - len(stored.of("NodeClaim")))]
     books.nodes |= {name: ev.NodeSet(name, MACHINE_GPUS, has_dra=True, rack=MACHINE_RACK) for name in names}
     found = list(idle_faults(books, reserved))
     for name in names:

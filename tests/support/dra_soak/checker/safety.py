@@ -1,14 +1,16 @@
 """Judges each change that the API server stores. It reads plain objects, and imports nothing of the operator."""
 
+import json
 from collections import Counter
 from collections.abc import Callable, Iterator
+from http import HTTPStatus
 
 from dra_histories.checker import events as ev
 from dra_histories.checker.books import Books, Member, has
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
-from dra_soak.stored import Stored, claim_names, devices_of, is_finished
+from dra_soak.stored import Stored, claim_names, devices_of, is_finished, live_machines, machine_limit
 
 Faults = Iterator[tuple[str, str]]
 
@@ -22,12 +24,22 @@ class Safety:
         self._books: Books = world.books
         self._rights = EvictionRights(world.history, world.books, trouble)
         self._plugin_gpus: dict[str, int] = {}
+        self._to_undo: dict[str, set[str]] = {}
+        """By a claim's UID, the pods whose Binding was refused while it was reserved for them, as it is still."""
         world.evicted = self._evicted
         judges = {"Pod": self._pod, "ResourceClaim": self._claim, "NodeClaim": self._node_claim}
         for kind, judge in judges.items():
             self._stored.listen(kind, lambda old, new, judge=judge: self._tell(judge(old, new)))
         self._stored.listen("BindRequest", self._request)
         self._stored.listen("Node", self._node)
+
+    def answered(self, _: str, path: str, __: bytes | None, status: int) -> None:
+        """Take note of a request of the operator."""
+        if status >= HTTPStatus.BAD_REQUEST and path.endswith("/binding"):
+            pod = self._stored.get("Pod", *self._stored.server.place_of(path)[1])
+            for claim in self._stored.claims_of(pod) if pod else ():
+                if claim and _is_reserved(claim, pod):
+                    self._to_undo.setdefault(claim["metadata"]["uid"], set()).add(pod["metadata"]["uid"])
 
     def _tell(self, faults: Faults) -> None:
         for invariant, text in faults:
@@ -48,6 +60,11 @@ class Safety:
         is_open = new is not None and not has_ended(new)
         if pod and raw and not pod.node and pod.is_nominated != is_open:
             self._world.note(ev.Nominated(spec["podName"], spec["selectedNode"] if is_open else ""))
+        has_failed = old and new and not has_ended(old) and not is_open and new["status"]["phase"] == "Failed"
+        if has_failed and pod and raw and not pod.node and "promise" not in spec:
+            for meta in (one["metadata"] for one in self._stored.claims_of(raw) if one):
+                if spec["podUID"] in self._to_undo.get(meta["uid"], ()) and "deletionTimestamp" not in meta:
+                    self._broken("leak", f"the bind of {spec['podName']} has failed, and keeps claim {meta['name']}")
 
     def _pod_of(self, request: dict) -> dict | None:
         raw = self._stored.get("Pod", request["metadata"]["namespace"], request["spec"]["podName"])
@@ -118,6 +135,8 @@ class Safety:
         return holders
 
     def _claim(self, old: dict | None, new: dict | None) -> Faults:
+        if new and (pods := self._to_undo.get(new["metadata"]["uid"])):
+            pods &= {one["uid"] for one in new.get("status", {}).get("reservedFor", ())}
         for raw in self._stored.running_pods() if old and devices_of(old) else ():
             is_kept = new and devices_of(new) == devices_of(old) and _is_reserved(new, raw)
             if _is_reserved(old, raw) and not is_kept and old["metadata"]["name"] in claim_names(raw):
@@ -126,9 +145,10 @@ class Safety:
     def _node_claim(self, old: dict | None, new: dict | None) -> Faults:
         if old is None:
             self._counts["machines"] += 1
-            (pool,) = self._stored.of("NodePool").values()
-            alive = [one for one in self._stored.of("NodeClaim").values() if "deletionTimestamp" not in one["metadata"]]
-            if len(alive) > int(pool["spec"]["limits"]["nodes"]):
+            alive = live_machines(self._stored)
+            if len(alive.keys() - {name for one in alive.values() for name in _replaced_by(one)}) > machine_limit(
+                self._stored
+            ):
                 yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
         elif "deletionTimestamp" not in old["metadata"] and (new is None or "deletionTimestamp" in new["metadata"]):
             node = old["metadata"]["name"]
@@ -138,6 +158,12 @@ class Safety:
 
 def _is_reserved(claim: dict, pod: dict) -> bool:
     return any(one["uid"] == pod["metadata"]["uid"] for one in claim.get("status", {}).get("reservedFor", ()))
+
+
+def _replaced_by(claim: dict) -> list[str]:
+    """A replacement is created before the nodes that it stands for are deleted, and takes their place in the limit."""
+    text = claim["metadata"].get("annotations", {}).get("dra-scheduler.dev/replaces")
+    return json.loads(text)["nodeClaims"] if text else []
 
 
 def _tainted(books: Books, node: str) -> tuple[str, ...]:

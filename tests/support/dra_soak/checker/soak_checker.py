@@ -28,7 +28,7 @@ class SoakChecker:
         self.violation: ev.Violation | None = None
         self.loose: dict[tuple[str, str], float] = {}
         """The loose ends of the last look, each with the time since which it is there."""
-        Safety(world, self.trouble, self.broken, counts)
+        self.safety = Safety(world, self.trouble, self.broken, counts)
 
     def broken(self, invariant: str, text: str) -> None:
         self.violation = self.violation or ev.Violation(invariant, self._world.now, text)
