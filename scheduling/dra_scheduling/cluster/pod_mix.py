@@ -26,6 +26,8 @@ MOST_SELECTIONS = 24
 """Only the commonest selectors are put to the devices of all nodes."""
 MOST_COST = 2_000
 """Nor are those whose estimated cost is higher: no deadline guards this, as it would make the result depend on time."""
+MOST_EXPRESSIONS = 32
+"""Only claims with the commonest expressions are read. Compiling one takes a millisecond, and all pods may differ."""
 LEAST_PRESSURE, MOST_PRESSURE = ONE // 20, 2 * ONE
 SPREAD_PART = 4
 """The mean is lowered by a quarter of the mean deviation: what is too little for most pods still serves the frugal."""
@@ -121,9 +123,13 @@ def _askers(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[_Asker]:
 
     keys = [tuple(claim_keys(pod).values()) for pod in pods]
     users = Counter(key for own in keys for key in own)
+    claims = {key: claim for key in users if (claim := cluster.claims.get(key)) is not None}
+    written = {key: _expressions(claim.spec) for key, claim in claims.items()}
+    counts = Counter(text for texts in written.values() for text in texts)
+    common = set(sorted(counts, key=lambda text: (-counts[text], len(text), text))[:MOST_EXPRESSIONS])
     for pod, own in zip(pods, keys, strict=True):
         asker = _Asker(pod_requests(pod), [])
-        for claim in filter(None, map(cluster.claims.get, own)):
+        for claim in (claims[key] for key in own if key in claims and written[key] <= common):
             sharers = max(users[claim.key], len(claim.status.reserved_for))
             asker.alternatives.extend((one, sharers) for one in preferred(claim.spec))
         for name in extended_names(asker.requests):
@@ -132,6 +138,11 @@ def _askers(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[_Asker]:
                 spec = ResourceClaimSpec(DeviceClaim((DeviceRequest("r", asked),)))
                 asker.alternatives.extend((one, 1) for one in preferred(spec))
         yield asker
+
+
+def _expressions(spec: ResourceClaimSpec) -> set[str]:
+    wanted = (one for each in spec.devices.requests for one in (each.exactly, *each.first_available) if one is not None)
+    return {selector.cel.expression for one in wanted for selector in one.selectors if selector.cel is not None}
 
 
 def _counts(asked: Alternative) -> bool:

@@ -10,7 +10,9 @@ from dra_bench.packing import DRIVER, node_objects, pod_objects, through_loop
 from dra_bench.packing_policies import placed_by
 from dra_bench.packing_trace import Arrivals, TraceNode, TracePod, drawn
 from dra_builders import manifests
+from dra_cases.gpu_clusters import objects_of
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
 from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.record import InvalidRecordingError, header_line, read_header
@@ -22,6 +24,7 @@ from dra_scheduling.fit.ranking import Fit
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 from dra_simulator.launch.simulated_api import SimulatedApi
+from kube_cel import compile_selector
 
 GPU_CLASS = read(manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"'))
 MACHINES = ((48_000, 200_000, 4, "a"), (48_000, 200_000, 4, "b"), (48_000, 200_000, 2, "c"), (16_000, 60_000, 2, "a"))
@@ -211,3 +214,20 @@ def test_of_the_reference_policies_only_fgd_leaves_the_cpus_of_a_rare_gpu(policy
     pods = (TracePod(8_000, 0, 0, 0), TracePod(8_000, 0, 1, 1000, ("rare",)))
 
     assert list(placed_by(policy, Arrivals(nodes, pods, pods))) == expected
+
+
+def test_learning_compiles_few_selectors_however_many_differ() -> None:
+    def pod(expression):
+        return {"wants": [{"name": "r", "where": [expression]}]}
+
+    pods = {f"p{number}": pod(f"device.driver != 'mix {number}'") for number in range(300)}
+    pods["common"] = {"count": 5, **pod("device.driver != 'the longest, and the commonest'")}
+    cluster = Cluster()
+    for value in objects_of({"nodes": {"n": {"gpus": 8}}, "pods": pods}):
+        cluster.apply(value)
+    before = compile_selector.cache_info().misses
+
+    _, known = mix_of(cluster, list(cluster.placements.pods.values()))
+
+    assert compile_selector.cache_info().misses - before <= MOST_EXPRESSIONS + 1
+    assert known == 5 + MOST_SELECTIONS - 1

@@ -20,7 +20,7 @@ BATCH, BATCHES, BATCH_SECONDS = 20, 20, 0.2503
 
 
 def _selecting(number: int) -> Json:
-    return {"wants": [{"name": "r", "where": f"device.driver == 'a' && {number} < 0"}]}
+    return {"wants": [{"name": "r", "where": [f"device.driver == 'a' && {number} < 0"]}]}
 
 
 FLOODS: dict[str, Callable[[int], Json]] = {
