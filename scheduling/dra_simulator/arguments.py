@@ -35,6 +35,7 @@ LATER_FLAGS = frozenset(
     {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"}
 )
 """Flags that give way where an abbreviation also fits an older one, so that `--s` still is `--scheduler-name`."""
+SHARD_FLAGS = frozenset({"--shard", "--shard-label"})
 REPLAY_FLAGS = frozenset(
     {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
     | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"}
@@ -79,7 +80,7 @@ class _CommandParser(argparse.ArgumentParser):
 
     def _get_option_tuples(self, option_string: str) -> list[Any]:
         found = super()._get_option_tuples(option_string)
-        later = [one for one in found if one[1] in LATER_FLAGS or one[1] in REPLAY_FLAGS]
+        later = [one for one in found if one[1] in LATER_FLAGS | REPLAY_FLAGS | SHARD_FLAGS]
         return [one for one in found if one not in later] or [one for one in later if one[1] in LATER_FLAGS] or found
 
 

@@ -5,6 +5,7 @@ owner, containers and conditions. Held once, they take half to a fifth of the me
 changed in place, its dictionaries included.
 """
 
+from collections.abc import Hashable
 from functools import lru_cache
 from typing import TypeVar, cast
 
@@ -32,11 +33,11 @@ _content = msgspec.json.Encoder(enc_hook=id).encode
 
 class _RecentParts:
     def __init__(self) -> None:
-        self._parts: dict[tuple[str, bytes], object] = {}
+        self._parts: dict[tuple[Hashable, bytes], object] = {}
         self._bytes = 0
 
-    def like(self, name: str, part: T) -> T:
-        """Return an equal part that was seen under that name, or else this one."""
+    def like(self, name: Hashable, part: T) -> T:
+        """Return an equal part that was seen under that name, or else this one. A name stands for one type."""
         try:
             key = (name, _content(part))
         except UnicodeEncodeError:
@@ -188,7 +189,7 @@ def _share_allocation(allocation: AllocationResult) -> None:
 def _share_fields(value: Value, *names: str) -> None:
     for name in names:
         if part := getattr(value, name):
-            force_setattr(value, name, _like(name, part))
+            force_setattr(value, name, _like((type(value), name), part))
 
 
 def _share_texts(value: Value, *names: str) -> None:

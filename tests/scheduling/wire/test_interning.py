@@ -2,7 +2,8 @@ import json
 from typing import Any
 
 from dra_builders import worlds
-from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec
+from dra_scheduling.model.pods import Node, Pod, PodSpec
 from dra_scheduling.model.slices import Device, ResourceSlice
 from dra_scheduling.wire import read_as, write_value
 
@@ -61,3 +62,11 @@ def test_nodes_share_their_images() -> None:
     raw = {"metadata": {"name": "n"}, "status": {"images": [{"names": ["app:1"], "sizeBytes": 5}]}}
 
     assert read_as(Node, raw).status.images[0] is read_as(Node, raw).status.images[0]
+
+
+def test_parts_of_different_types_with_the_same_json_stay_apart() -> None:
+    empty = {"metadata": {"name": "a"}, "spec": {}}
+
+    specs = [read_as(kind, empty).spec for kind in (ResourceClaim, Pod, ResourceClaim)]
+
+    assert list(map(type, specs)) == [ResourceClaimSpec, PodSpec, ResourceClaimSpec]
