@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_binder.steps import LAST_DECISION
 from dra_builders import manifests
 from dra_builders.large_promises import large_promise
 from dra_cases.web_sites import site_of_objects
@@ -567,7 +568,8 @@ class BinderWrite(Decisive):
     """Every write of the binder that changes something."""
 
     def fits(self, method: str, path: str, body: bytes) -> bool:
-        if "dryRun" in path:
+        # Each new binder marks the claims that it finds reserved, against a late undo. That is no progress.
+        if "dryRun" in path or (method == "PATCH" and LAST_DECISION.encode() in body):
             return False
         is_binders = re.search(r"/resourceclaims|/binding$|/eviction$|/bindrequests/./status", path)
         return super().fits(method, path, body) and bool(is_binders or b"extendedResourceClaimStatus" in body)
@@ -581,8 +583,8 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
     binder.kill()
     add_gang(world)
     kills = 0
-    phases: dict[str, str] = {}
-    while {phases.get(name) for name in "ab"} != {"Succeeded"}:
+    is_bound = [False]
+    while not all(is_bound):
         hold = Hold()
         apart.proxy.disturb(BinderWrite(), hold.after())
         binder.start()
@@ -590,16 +592,17 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
         binder.kill()
         hold.drop()
         kills += 1
-        phases = {
-            one["metadata"]["name"]: phase_of(one) for one in world.api.items(BIND_REQUESTS, namespace=world.namespace)
-        }
-        if world.node_of("a") or world.node_of("b"):
-            pods = (world.api.get(PODS, name, namespace=world.namespace) for name in "ab")
-            assert all(pod["status"].get("extendedResourceClaimStatus") for pod in pods)
+        pods = [world.api.get(PODS, name, namespace=world.namespace) for name in "ab"]
+        is_bound = ["nodeName" in pod["spec"] for pod in pods]
+        assert not any(is_bound) or all(pod["status"].get("extendedResourceClaimStatus") for pod in pods)
 
+    # The successes are written side by side, so they cannot be counted by kills.
+    binder.run()
+    requests = partial(world.api.items, BIND_REQUESTS, namespace=world.namespace)
+    wait_until(lambda: list(map(phase_of, requests())) == ["Succeeded"] * 2, "both successes")
     assert_bound(world)
-    # Two evictions and five writes for each member. A promise gets a status only if it is not replaced first.
-    assert kills >= 12
+    # Two evictions and four writes for each member. A promise gets a status only if it is not replaced first.
+    assert kills >= 10
 
 
 def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once(
