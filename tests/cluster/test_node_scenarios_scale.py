@@ -11,6 +11,9 @@ from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
 from dra_cluster.witness import leftovers
 
+# The pods of one plan have their turns in several cycles, and a busy machine may pause between those.
+SETTINGS = {"batch_idle_seconds": "2", "batch_max_seconds": "60"}
+
 
 def test_sixteen_pods_that_need_a_node_each_get_sixteen(scene: Scene) -> None:
     scene.open_pool()

@@ -1,8 +1,9 @@
 """Metrics and log lines about the scheduling loop's work."""
 
-from collections.abc import Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager, contextmanager
 
+from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.metrics import (
     CYCLE_SECONDS,
@@ -20,6 +21,7 @@ from dra_operator.metrics import (
     VICTIMS_IN_VAIN,
 )
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cycle.background_searches import TooLongError
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.loop import Backlog
@@ -38,9 +40,23 @@ _log = log("cycle")
 class MetricsReporter(SilentReporter):
     """Counts and measures what the loop does, and logs what goes wrong."""
 
+    plan_began: float | None = None
+    """When the plan began that is being made in the background. To be reset if that plan is dropped."""
+
     def timed(self, phase: Phase) -> AbstractContextManager[object]:
         """Return a context that measures its time."""
-        return SECONDS[phase].time()
+        return self._timed_plan() if phase is Phase.PLAN else SECONDS[phase].time()
+
+    @contextmanager
+    def _timed_plan(self) -> Iterator[None]:
+        """Count a plan once, from its first try until it is taken over from the background."""
+        began, self.plan_began = monotonic() if self.plan_began is None else self.plan_began, None
+        try:
+            yield
+        except TooLongError:
+            self.plan_began = began
+            raise
+        SECONDS[Phase.PLAN].observe(monotonic() - began)
 
     def decided(self, outcome: Outcome | Nominated) -> None:
         """Count a decision about a pod."""

@@ -108,8 +108,8 @@ class SchedulerRole:
         # What others make may be talked about; making it beside them would give every pod two nodes.
         groups = frozenset((OWN_GROUP,)) if settings.nodeclaims.creates else None
         self._recording = RecordingFiles(settings.record) if settings.record is not None else None
-        self._background = CopyBackground(self._search_ended)
-        loop = _loop(_loop_settings(settings, groups, served), self._background, self._recording)
+        self._background, self._reporter = CopyBackground(self._search_ended), MetricsReporter()
+        loop = _loop(_loop_settings(settings, groups, served), self._reporter, self._background, self._recording)
         shard = settings.own_shard
         record = USAGE_NAME if shard is None else shard.record_name
         self._queues = QueueWriter(
@@ -271,6 +271,7 @@ class SchedulerRole:
                 self._taken_over = term
                 self._groups.take_over()
                 self._templates.take_over()
+                self._reporter.plan_began = None
                 self._thread.inbox.put(LeadershipChanged(is_leading=True))
 
     def _leads_in(self, term: int) -> bool:
@@ -353,8 +354,10 @@ class SchedulerRole:
         self._status.refused(pod, UNWRITTEN, message)
 
 
-def _loop(settings: SchedulerSettings, background: CopyBackground, sink: Sink | None) -> SchedulingLoop:
-    reporter, deadlines = MetricsReporter(), HostDeadlines()
+def _loop(
+    settings: SchedulerSettings, reporter: MetricsReporter, background: CopyBackground, sink: Sink | None
+) -> SchedulingLoop:
+    deadlines = HostDeadlines()
     if sink is None:
         return Scheduler(settings, deadlines=deadlines, reporter=reporter, background=background)
     recorded = RecordedDeadlines(deadlines)
