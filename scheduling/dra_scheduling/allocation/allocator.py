@@ -65,18 +65,17 @@ def survey(
     An answer that another node gave took no steps here. A search ends soon after it `is_late`. Which devices it would
     be is for `fulfil` to say: picks are places among those that count here.
     """
-    return _of_node(query, _survey(query, pools.on_node(node), ledger, budget, is_late)[0], node, pools)
+    found = _survey(query, pools.on_node(node), ledger, budget, is_late)[0]
+    return found if type(found) is Chosen else _of_node(query, found, node, pools)
 
 
 def _survey(
     query: ClaimQuery, reached: tuple[PoolOnNode, ...], ledger: Ledger, budget: int, is_late: IsLate
 ) -> tuple[Answer, NodeDevices | None]:
     """Return the answer, and in terms of which sight it is to be understood, if of any."""
-    node_devices = query.cached_node_devices(reached, ledger)
-    if node_devices is None:
-        if not query.learn(reached, is_late):
-            return Exhausted(refusal=not_in_time([asks[0] for asks in query.asks]), steps=0, is_late=True), None
-        node_devices = query.node_devices(reached, ledger, once=True)
+    if not query.learn(reached, is_late):
+        return Exhausted(refusal=not_in_time([asks[0] for asks in query.asks]), steps=0, is_late=True), None
+    node_devices = query.node_devices(reached, ledger, once=True)
     if node_devices is None:
         return choose(query, SearchSpace(reached, ledger), budget, is_late=is_late), None
     found = query.known(node_devices)
@@ -175,7 +174,7 @@ def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: Sea
 def _allocations(
     query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], board: SearchSpace, node: str
 ) -> tuple[AllocationResult, ...]:
-    chosen = [query.asks[number][position].alternative for number, position in enumerate(choice)]
+    chosen = [asks[position].alternative for asks, position in zip(query.asks, choice, strict=True)]
     written, start = [], 0
     for claim in query.claims:
         end = start + len(claim.requests)

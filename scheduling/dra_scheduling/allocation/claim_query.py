@@ -41,6 +41,7 @@ class ClaimQuery:
         "__weakref__",
         "_answers",
         "_frames",
+        "_wish_set",
         "asks",
         "attributes",
         "claim_interest",
@@ -60,6 +61,7 @@ class ClaimQuery:
         self.rules = tuple(rule for claim in claims for rule in claim.rules)
         everyone = [ask for alternatives in self.asks for ask in alternatives]
         self.wishes = tuple(dict.fromkeys(ask.alternative.wish for ask in everyone))
+        self._wish_set = frozenset(self.wishes)
         self.attributes = tuple(dict.fromkeys(source for ask in everyone for source in ask.sources))
         self.claim_interest = claim_interest(
             self.wishes, self.attributes, wants_taken=any(ask.alternative.is_admin for ask in everyone)
@@ -94,11 +96,13 @@ class ClaimQuery:
 
     def learn(self, pools: Iterable[PoolOnNode], is_late: IsLate) -> bool:
         """Put all selectors to the devices of the pools; return whether there was time for it."""
-        new = [pool for pool in pools if not all(map(pool.knows, self.wishes))]
-        if not new:
-            return True
-        pace = EvaluationBudget(is_late)
-        return all(learn(pool, self.wishes, pace) for pool in new)
+        pace = None
+        for pool in pools:
+            if not pool.knows_all(self._wish_set):
+                pace = pace or EvaluationBudget(is_late)
+                if not learn(pool, self.wishes, pace):
+                    return False
+        return True
 
     def cached_node_devices(self, pools: tuple[PoolOnNode, ...], ledger: Ledger) -> NodeDevices | None:
         """Return what one search for this sees of a node, None where that takes an evaluation to know."""

@@ -4,6 +4,7 @@ Answers about a trial are taken back with it, and those that it made obsolete co
 """
 
 from collections.abc import Callable
+from functools import partial
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Impossible
 from dra_scheduling.basics.journal import Journal
@@ -78,11 +79,9 @@ class NodeAnswers:
         return put_back
 
     def _forget(self, node: str) -> None:
-        answer = self.known(node)
-        if answer is not None:
-            if self._journal.is_kept:
-                self._journal.note(lambda: self.keep(node, answer))
-            self._drop(node)
+        chosen, impossible = self._chosen.pop(node, None), self._impossible.pop(node, None)
+        if self._journal.is_kept and (answer := chosen or impossible):
+            self._journal.note(partial(self.keep, node, answer))
 
     def _drop(self, node: str) -> None:
         self._chosen.pop(node, None)

@@ -89,5 +89,12 @@ def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
 
 def kind_of(cluster: Cluster, pod: Pod) -> str:
     """Return a digest of what the rules of single nodes read of a pod that has just been placed."""
+    # Pods of one class are of one kind, but placing a pod changes what the rules read of its volumes.
+    found = None if pod.has_storage else cluster.pod_classes.last_class_of(pod)
+    if found is not None and found.kind:
+        return found.kind
     claims = filter(None, map(cluster.claims.get, claim_keys(pod).values()))
-    return digest_of((cluster.pod_classes.lasting_key(pod, ResolvedClaims()), [one.spec for one in claims]))
+    kind = digest_of((cluster.pod_classes.lasting_key(pod, ResolvedClaims()), [one.spec for one in claims]))
+    if found is not None:
+        found.kind = kind
+    return kind

@@ -94,6 +94,7 @@ class PoolOnNode(OldNodePool):
         "_sizes",
         "_stamp",
         "_verdicts",
+        "_version",
         "everything",
         "has_conditions",
         "key",
@@ -130,7 +131,7 @@ class PoolOnNode(OldNodePool):
         self._contents: dict[InterestedClaims, tuple[FreeDevices, PoolContent]] = {}
         self._likenesses: dict[InterestedClaims, tuple[FreeDevices, PoolSignature]] = {}
         self._offsets = [slice_view.offset for slice_view in slice_views]
-        self._stamp: tuple[object, object] | None = None
+        self._stamp = self._version = object()
         self._free_devices = FreeDevices(free=0)
 
     @property
@@ -145,6 +146,10 @@ class PoolOnNode(OldNodePool):
         """Whether it is known what the wish means of the devices."""
         return wish in self._verdicts
 
+    def knows_all(self, wishes: frozenset[DeviceCriteria]) -> bool:
+        """Whether that is known of all these wishes."""
+        return self._verdicts.keys() >= wishes
+
     def verdict(self, wish: DeviceCriteria) -> SelectorMasks:
         """Return what the wish means of the devices, whoever has them."""
         found = self._verdicts.get(wish)
@@ -156,21 +161,21 @@ class PoolOnNode(OldNodePool):
     def free_devices(self, ledger: Ledger) -> FreeDevices:
         """Return what is to be had."""
         taken = ledger.taken(self.key)
-        stamp = self._stamp
-        now = None if taken is None else taken.stamp
-        version = self.pool.version if self.profile is not NO_PROFILE else None
-        if stamp is None or stamp[0] is not now or stamp[1] is not version:
+        stamp = None if taken is None else taken.stamp
+        if stamp is not self._stamp or (self.profile is not NO_PROFILE and self.pool.version is not self._version):
             self._free_devices = self.free_devices_with(taken)
-            self._stamp = (now, version)
+            self._stamp, self._version = stamp, self.pool.version
         return self._free_devices
 
     def free_devices_with(self, taken: TakenDevices | None) -> FreeDevices:
         """Return what is to be had where this is taken; nothing is kept."""
         free, charged = self.everything, 0
         if taken is not None:
-            dedicated, shared = self._held(taken)
-            free &= ~dedicated & ~(shared & ~self.shareable)
-            charged = shared & self.shareable
+            free &= ~self._named(taken.dedicated)
+            if taken.shared:
+                shared = self._named(taken.shared)
+                free &= ~shared | self.shareable
+                charged = shared & self.shareable
         rooms = self._rooms(taken, charged) if self.shareable else {}
         profile = self.profile
         if not profile.consumers | profile.sharers:
@@ -361,15 +366,12 @@ class PoolOnNode(OldNodePool):
         asked = selected if wish.capacity else selected & self.shareable
         return asked and asked & too_small(self.sizes, wish.capacity)
 
-    def _held(self, taken: TakenDevices) -> tuple[int, int]:
-        """Return the devices that somebody has for himself, and those that are shared."""
-        dedicated = shared = 0
+    def _named(self, names: Container[str]) -> int:
+        """Return the devices that have one of these names."""
+        mask = 0
         for slice_view in self.slice_views:
-            names = slice_view.indexed_slice.names
-            dedicated |= mask_among(names, taken.dedicated) << slice_view.offset
-            if taken.shared:
-                shared |= mask_among(names, taken.shared) << slice_view.offset
-        return dedicated, shared
+            mask |= mask_among(slice_view.indexed_slice.names, names) << slice_view.offset
+        return mask
 
     def _rooms(self, taken: TakenDevices | None, charged: int) -> dict[int, dict[str, int]]:
         """Return what is left of the shareable devices, of which the `charged` ones have shares."""

@@ -124,9 +124,9 @@ def exact_content(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDe
 
 def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDevices) -> PoolSignature:
     """Return what a search sees of the pool. Devices that none of the wishes can have only count by their number."""
-    masks = [(pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes]
     if asking.is_lone and pool.profile is NO_PROFILE:
-        return _lone_signature(pool, *masks[0], free_devices)
+        return _lone_signature(pool, asking.wishes[0], free_devices)
+    masks = [(pool.verdict(wish), pool.available_for(wish, free_devices)) for wish in asking.wishes]
     kept = _kept(pool, asking, masks)
     answers: list[Hashable] = []
     for verdict, available in masks:
@@ -145,8 +145,9 @@ def signature_of(pool: SeenPool, asking: InterestedClaims, free_devices: FreeDev
     return PoolSignature(content, kept, tuple(values))
 
 
-def _lone_signature(pool: SeenPool, verdict: SelectorMasks, available: int, free_devices: FreeDevices) -> PoolSignature:
+def _lone_signature(pool: SeenPool, wish: DeviceCriteria, free_devices: FreeDevices) -> PoolSignature:
     """Return a signature of counts alone. Refusals tell how many devices are too full for another share."""
+    verdict, available = pool.verdict(wish), pool.available_for(wish, free_devices)
     full = verdict.usable & free_devices.free & ~available
     content = (pool.key.driver, available.bit_count(), pool.has_conditions, verdict.numbers, full.bit_count())
     return PoolSignature(_interned_content(content), available, ())

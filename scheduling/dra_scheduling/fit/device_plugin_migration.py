@@ -22,6 +22,7 @@ class DevicePluginMigration(ResourceRule[bool]):
     """Keeps pods from devices that may be in use through the other mechanism. kube-scheduler has no such plugin."""
 
     name: ClassVar[str] = "DevicePluginMigration"
+    signs_only_spec: ClassVar[bool] = True
     # It reads more only of a migrating node, and such a node shares its signature with no other.
     reads_only_room: ClassVar[bool] = True
 

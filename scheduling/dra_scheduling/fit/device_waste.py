@@ -113,16 +113,18 @@ class DeviceWaste:
 
     def of(self, state: NodeState, need: Resources, query: ClaimQuery | None, chosen: Chosen | None) -> int:
         """Return the waste in tenths of a device, where the pod takes `need` of the node and `chosen` of its pools."""
-        supply, free = self.supply(state), state.free
-        cpu_left, memory_left = free.get(CPU, 0) - need.get(CPU), free.get(MEMORY, 0) - need.get(MEMORY)
-        for use, (devices, total) in zip(self.mix, supply, strict=True):
+        pools, free, amounts = self.shares_on(state), state.free, need.amounts
+        cpu_left, memory_left = free.get(CPU, 0) - amounts.get(CPU, 0), free.get(MEMORY, 0) - amounts.get(MEMORY, 0)
+        for use in self.mix:
+            devices, total = self.amounts(state, use.source, pools)
             if use.sought or (use.large and devices == total) or use.stranded(devices, cpu_left, memory_left):
-                return self.given(state, need, supply, self.takings(state, query, chosen))
+                return self.given(state, need, self.supply(state), self.takings(state, query, chosen))
         return 0
 
     def supply(self, state: NodeState) -> BySource:
         """Return how much of the node's devices is free, and how much there is. It holds for any pod."""
-        return tuple([self.amounts(state, use.source, self._own(state, use)) for use in self.mix])
+        pools = self.shares_on(state)
+        return tuple([self.amounts(state, use.source, pools) for use in self.mix])
 
     def takings(self, state: NodeState, query: ClaimQuery | None, chosen: Chosen | None) -> BySource:
         """Return what claims take of the node's pools, and its price. It holds whatever cpu and memory there are."""
@@ -145,11 +147,12 @@ class DeviceWaste:
         return (waste + STEP // 2) // STEP
 
     def amounts(self, state: NodeState, source: str, pools: Iterable[PoolShares]) -> tuple[int, int]:
-        """Return how much is free and how much there is, of a plugin's resource or of a driver with these pools."""
+        """Return how much is free and how much there is, of a plugin's resource or of a driver among these pools."""
         free, total = state.free.get(source, 0) * ONE, state.allocatable.get(source, 0) * ONE
         for shares in pools:
-            free += shares.free(shares.pool.free_devices(self._ledger))
-            total += shares.total
+            if shares.pool.key.driver == source:
+                free += shares.free(shares.pool.free_devices(self._ledger))
+                total += shares.total
         return free, total
 
     def _own(self, state: NodeState, use: UsualNeed) -> list[PoolShares]:

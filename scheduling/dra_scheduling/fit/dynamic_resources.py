@@ -15,6 +15,7 @@ class AllocatedClaims(Rule[ResolvedClaims]):
 
     name: ClassVar[str] = "AllocatedClaims"
     part_of: ClassVar[str] = "DynamicResources"
+    signs_only_spec: ClassVar[bool] = True
     is_of_instance_type: ClassVar[bool] = True
 
     def signature(self, _: Pod, _view: RuleView) -> object:
@@ -35,6 +36,7 @@ class DynamicResources(ResourceRule[bool]):
     """Keeps pods off hosts that cannot allocate all of their claims at once, the special claim included."""
 
     name: ClassVar[str] = "DynamicResources"
+    signs_only_spec: ClassVar[bool] = True
     is_prerequisite: ClassVar[bool] = True
 
     def signature(self, _: Pod, _view: RuleView) -> object:

@@ -15,6 +15,7 @@ class ExtendedResources(ResourceRule[PodNeeds]):
 
     name: ClassVar[str] = "ExtendedResources"
     part_of: ClassVar[str] = "NodeResourcesFit"
+    signs_only_spec: ClassVar[bool] = True
     reads_only_room: ClassVar[bool] = True
     is_prerequisite: ClassVar[bool] = True
 

@@ -20,6 +20,7 @@ class NodeSelectorRule(Rule[Mapping[str, str]]):
 
     name: ClassVar[str] = "NodeSelector"
     part_of: ClassVar[str] = "NodeAffinity"
+    signs_only_spec: ClassVar[bool] = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""
@@ -52,6 +53,7 @@ class NodeAffinityRule(Rule[NodeSelector]):
     """Keeps pods off nodes that no term of their required affinity matches."""
 
     name: ClassVar[str] = "NodeAffinity"
+    signs_only_spec: ClassVar[bool] = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

@@ -24,6 +24,7 @@ class NodeAllocatableResources(ResourceRule[bool]):
     """Keeps pods off hosts without room for the cpu and memory that their devices take; a part of DynamicResources."""
 
     name: ClassVar[str] = "NodeAllocatableResources"
+    signs_only_spec: ClassVar[bool] = True
 
     def signature(self, _: Pod, _view: RuleView) -> object:
         """Return nothing: requests and claims are already part of the class."""

@@ -14,6 +14,7 @@ class NodeDeclaredFeatures(ResourceRule[frozenset[str]]):
     """Keeps pods off hosts whose kubelet would reject them. For a future node, its InstanceType lists the features."""
 
     name: ClassVar[str] = "NodeDeclaredFeatures"
+    signs_only_spec: ClassVar[bool] = True
     needs_prerequisites: ClassVar[bool] = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:

@@ -12,6 +12,7 @@ class NodeName(Rule[str]):
     """Keeps pods off all nodes but the one that they name."""
 
     name: ClassVar[str] = "NodeName"
+    signs_only_spec: ClassVar[bool] = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

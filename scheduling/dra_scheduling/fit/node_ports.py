@@ -13,6 +13,7 @@ class NodePorts(Rule[tuple[HostPort, ...]]):
     """Keeps pods off hosts where another pod has one of their host ports."""
 
     name: ClassVar[str] = "NodePorts"
+    signs_only_spec: ClassVar[bool] = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
         """Return what the rule reads of the pod."""

@@ -21,6 +21,7 @@ class NodeResourcesFit(ResourceRule[bool]):
     """Keeps pods off hosts with too little cpu, memory or any other resource that the host serves itself."""
 
     name: ClassVar[str] = "NodeResourcesFit"
+    signs_only_spec: ClassVar[bool] = True
     reads_only_room: ClassVar[bool] = True
 
     def signature(self, pod: Pod, _view: RuleView) -> object:

@@ -46,6 +46,7 @@ class NodeUnschedulable(Rule[Taint]):
     """Keeps pods off cordoned nodes."""
 
     name: ClassVar[str] = "NodeUnschedulable"
+    signs_only_spec: ClassVar[bool] = True
     minds_plain_hosts: ClassVar[bool] = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:

@@ -33,9 +33,10 @@ from collections import OrderedDict
 from collections.abc import Hashable
 from copy import copy
 from itertools import takewhile
-from typing import Any
+from operator import attrgetter
 
 import msgspec
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
@@ -47,7 +48,7 @@ from dra_scheduling.fit.kind_rules import kind_scores
 from dra_scheduling.fit.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
 from dra_scheduling.fit.ranking import Fit, Ranking, Refused
-from dra_scheduling.fit.rule import Rule, RuleView
+from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.host_ports import HostPort, host_ports
@@ -63,12 +64,14 @@ OWN_WEIGHT = 20
 UNWEIGHED_PART = 16
 """One in so many classes may be new since they were last weighed."""
 KEPT_VARIANTS = 4_096
+KEPT_SPECS = 256
 FEW_CLASSES = 4
 FEW_NODES = 64
 """Up to so many classes, or nodes, asking every changed node costs less than sorting the nodes into kinds."""
 
 
 _encoder = msgspec.json.Encoder(enc_hook=str)
+_spec_encoder = msgspec.json.Encoder(enc_hook=attrgetter("nano", "family"))
 
 
 class PodClass:
@@ -86,6 +89,7 @@ class PodClass:
         "fit_verdicts",
         "has_devices",
         "has_preferences",
+        "kind",
         "local",
         "needs",
         "only_nodes",
@@ -146,6 +150,8 @@ class PodClass:
         self.by_kinds = kind_scores(pod, rulebook, (*checked, *scores))
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
+        self.kind = ""
+        """What `cycle/likenesses` has found its pods to be."""
         self.used_in = 0
         """The period of its cache in which it was last asked for."""
         self.local: PodClass | None = None
@@ -206,12 +212,15 @@ class PodClassCache:
     __slots__ = (
         "_domain_rules",
         "_kept_verdicts",
-        "_local_rules",
+        "_last",
+        "_other_signers",
         "_period",
         "_pod_classes",
         "_queries",
         "_revision",
         "_rulebook",
+        "_signed_specs",
+        "_spec_signers",
         "_unweighed",
         "_variants",
         "_variants_weight",
@@ -224,7 +233,11 @@ class PodClassCache:
         rulebook: Rulebook = DEFAULT_RULEBOOK,
     ) -> None:
         self._rulebook = rulebook._replace(features=features)
-        self._local_rules, self._domain_rules = rulebook.local_rules, rulebook.domain_rules
+        self._domain_rules = rulebook.domain_rules
+        self._spec_signers = [rule.signature for rule in rulebook.local_rules if rule.signs_only_spec]
+        self._other_signers = [rule.signature for rule in rulebook.local_rules if not rule.signs_only_spec]
+        self._signed_specs: dict[bytes, bytes] = {}
+        self._last: tuple[Pod, PodClass] | None = None
         self._variants: dict[Hashable, PodClass] = {}
         self._variants_weight = 0
         self._kept_verdicts = kept_verdicts
@@ -240,9 +253,11 @@ class PodClassCache:
     def class_of(self, pod: Pod, resolved: ResolvedClaims, classes: ClassIndex) -> PodClass | Refusal:
         """Return the class of the pod, or why its claims cannot be parsed."""
         local = self._local_class_of(pod, resolved, classes)
-        view = self._rulebook.view
+        if not isinstance(local, PodClass):
+            return local
+        self._last, view = (pod, local), self._rulebook.view
         signatures = [rule.signature(pod, view) for rule in self._domain_rules]
-        if not any(signatures) or isinstance(local, Refusal):
+        if not any(signatures):
             return local
         key = (local, *signatures)
         variant = self._variants.get(key)
@@ -253,6 +268,10 @@ class PodClassCache:
             self._variants_weight += variant.weight
         return variant
 
+    def last_class_of(self, pod: Pod) -> PodClass | None:
+        """Return the node-local class that was found last, if that was for this pod."""
+        return self._last[1] if self._last is not None and self._last[0] is pod else None
+
     def end_period(self, waiting: int) -> bool:
         """Forget the classes that nobody has asked for since the last call; return whether there were any.
 
@@ -261,7 +280,7 @@ class PodClassCache:
         known, before = self._pod_classes, len(self._pod_classes)
         while len(known) > KEPT_CLASSES + waiting and next(iter(known.values())).used_in < self._period:
             known.popitem(last=False)
-        self._period += 1
+        self._period, self._last = self._period + 1, None
         self._forget_variants()
         return len(known) < before
 
@@ -276,7 +295,7 @@ class PodClassCache:
             self._pod_classes.clear()
             self._queries = Queries()
             self._revision = classes.revision
-        key = _key(pod, resolved, self._local_rules, self._rulebook.view)
+        key = self._key(pod, resolved, self._rulebook.view)
         pod_class = self._pod_classes.get(key)
         if pod_class is not None:
             self._pod_classes.move_to_end(key)
@@ -299,9 +318,7 @@ class PodClassCache:
     def lasting_key(self, pod: Pod, resolved: ResolvedClaims) -> tuple[bytes, ...]:
         """Return what the rules of single nodes read of a pod, without the limits and holds that come and go."""
         view = self._rulebook.view
-        return _key(
-            pod, resolved, self._local_rules, RuleView(view.topology, view.volumes, view.images, lambda _: None)
-        )
+        return self._key(pod, resolved, RuleView(view.topology, view.volumes, view.images, lambda _: None))
 
     def rule_refusal(self, pod: Pod) -> Refusal | None:
         """Return why a rule refuses the pod for all hosts, ignoring its claims."""
@@ -319,8 +336,14 @@ class PodClassCache:
             held -= oldest.weight
             self._forget_variants()
 
-
-def _key(pod: Pod, resolved: ResolvedClaims, rules: tuple[Rule[Any], ...], view: RuleView) -> tuple[bytes, ...]:
-    """Return everything that a verdict may depend on: the signatures of the rules, and the pod's claims."""
-    signatures = [rule.signature(pod, view) for rule in rules]
-    return (_encoder.encode(signatures), *map(claim_signature, resolved.claims))
+    def _key(self, pod: Pod, resolved: ResolvedClaims, view: RuleView) -> tuple[bytes, ...]:
+        """Return everything that a verdict may depend on: the signatures of the rules, and the pod's claims."""
+        # Replicas differ in the names of their volumes and claims.
+        spec = _spec_encoder.encode(replace(pod.spec, volumes=(), resource_claims=()))
+        of_spec = self._signed_specs.get(spec)
+        if of_spec is None:
+            if len(self._signed_specs) >= KEPT_SPECS:
+                self._signed_specs.clear()
+            of_spec = self._signed_specs[spec] = _encoder.encode([sign(pod, view) for sign in self._spec_signers])
+        others = _encoder.encode([sign(pod, view) for sign in self._other_signers])
+        return (of_spec, others, *map(claim_signature, resolved.claims))

@@ -355,8 +355,13 @@ class Ranking:
                     self._postponed.add(node)
 
     def _push(self, score: Score, node: str) -> None:
-        heapq.heappush(self._heap, (self._order.key(score), node, score))
-        if len(self._heap) > 2 * len(self._fits) + SPARE_ENTRIES:
+        heap, entry = self._heap, (self._order.key(score), node, score)
+        if heap and heap[0][1] == node and entry <= heap[0]:
+            # Where pods are packed, the best node only gets better with each of them.
+            heap[0] = entry
+            return
+        heapq.heappush(heap, entry)
+        if len(heap) > 2 * len(self._fits) + SPARE_ENTRIES:
             self._build_heap()
 
     def _settle_order(self) -> None:

@@ -100,6 +100,9 @@ class Rule(Generic[Prepared]):
     is_monotone: ClassVar[bool] = True
     """Whether evicting pods never makes it refuse a host, so that a refusal without all victims is a proof."""
 
+    signs_only_spec: ClassVar[bool] = False
+    """Whether its signature reads only the pod's spec, without volumes and claims: then replicas are signed once."""
+
     @property
     def plugin(self) -> str:
         """The plugin of kube-scheduler that does the same."""

@@ -28,6 +28,7 @@ class TaintToleration(Rule[PodTolerations]):
     """Keeps pods off nodes with a taint that they do not tolerate."""
 
     name: ClassVar[str] = "TaintToleration"
+    signs_only_spec: ClassVar[bool] = True
     minds_plain_hosts: ClassVar[bool] = False
 
     def signature(self, pod: Pod, _view: RuleView) -> object:
