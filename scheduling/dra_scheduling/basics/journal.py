@@ -17,7 +17,7 @@ class Journal:
     in the opposite order, at the cost of what was done.
     """
 
-    __slots__ = ("_inverses", "_private", "is_open", "is_undoing", "undone")
+    __slots__ = ("_inverses", "_private", "is_kept", "is_open", "is_undoing", "undone")
 
     def __init__(self) -> None:
         self._inverses: list[Inverse] = []
@@ -26,6 +26,8 @@ class Journal:
         """Whether steps are being undone just now."""
         self.is_open = False
         """Whether what happens is a trial."""
+        self.is_kept = False
+        """Whether the inverse of a step is of use now: in a trial, unless it is being undone."""
         self.undone = 0
         """How many steps were undone so far: the cost of all rollbacks."""
 
@@ -37,21 +39,16 @@ class Journal:
         """Keep inverses from now on. There is one statement at a time: a second one is a `ValueError`."""
         if self.is_open:
             raise ValueError("another statement of this cluster is open")
-        self.is_open = True
-
-    @property
-    def is_kept(self) -> bool:
-        """Whether the inverse of a step is of use now."""
-        return self.is_open and not self.is_undoing
+        self.is_open = self.is_kept = True
 
     def note(self, inverse: Inverse) -> None:
         """Keep what undoes a step that is taken now."""
-        if self.is_open and not self.is_undoing:
+        if self.is_kept:
             self._inverses.append(inverse)
 
     def note_private(self, inverse: Inverse) -> None:
         """Keep what undoes a step that changes only a plan's own objects, and nothing of the cluster."""
-        if self.is_open and not self.is_undoing:
+        if self.is_kept:
             self._private.append(len(self._inverses))
             self._inverses.append(inverse)
 
@@ -64,15 +61,15 @@ class Journal:
         """Undo all steps but the first `length`. To be asked for more than there are is a `ValueError`."""
         if length > len(self._inverses):
             raise ValueError("the history that this checkpoint belongs to is undone")
-        self.is_undoing = True
+        self.is_undoing, self.is_kept = True, False
         try:
             while len(self._inverses) > length:
                 self._inverses.pop()()
                 self.undone += 1
         finally:
             del self._private[bisect_left(self._private, len(self._inverses)) :]
-            self.is_undoing = False
+            self.is_undoing, self.is_kept = False, self.is_open
 
     def close(self) -> None:
         """Keep inverses no longer; there must be none left."""
-        self.is_open = False
+        self.is_open = self.is_kept = False

@@ -6,6 +6,8 @@ the next read. A rollback touches the same ones, so it needs no inverse, and a t
 
 from collections.abc import Iterable
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import add_count, exchange, move_member
 from dra_scheduling.charges.barriers import BarrierSums, add_under
@@ -132,19 +134,17 @@ class ChargeBook:
 
     def _count(self, namespace: str, entry: ChargeEntry, sign: int) -> None:
         """Count an entry behind its barrier, among the devices in use, and among the parts of devices."""
-        (queue, stage, _, barrier, tolerations), amounts = entry.payer, entry.demand.expected
-        if not amounts:
-            return
-        is_foreign = queue == OTHER_SCHEDULERS
-        if tolerations:
-            add_under(self.barriers.asked, tolerations, amounts, sign)
-        elif stage in _STAYING or is_foreign:
-            self.barriers.hold(barrier, amounts, sign, is_foreign=is_foreign)
+        payer, amounts = entry.payer, entry.demand.expected
+        is_foreign = payer.queue == OTHER_SCHEDULERS
+        if payer.tolerations:
+            add_under(self.barriers.asked, payer.tolerations, amounts, sign)
+        elif payer.stage in _STAYING or is_foreign:
+            self.barriers.hold(payer.barrier, amounts, sign, is_foreign=is_foreign)
         for name, amount in amounts.items():
             if name in NODE_RESOURCES:
                 continue
-            if stage in _USING and not is_foreign:
-                add_count(self.in_use, (queue, namespace, name), sign * amount)
+            if payer.stage in _USING and not is_foreign:
+                add_count(self.in_use, (payer.queue, namespace, name), sign * amount)
             if part := amount % ONE_DEVICE:
                 add_count(self.parts, (name, part), sign)
 
@@ -165,11 +165,12 @@ class ChargeBook:
         estimated.discard(key)
         self.sums.replace(before, now)
         if before is not None:
-            self._count(key.namespace, before, -1)
+            if before.demand.expected:
+                self._count(key.namespace, before, -1)
             self.releases += _is_release(before, now)
             if self._is_unused(before.payer.queue):
                 self.touched_queues.discard(before.payer.queue)
-        if now is not None:
+        if now is not None and now.demand.expected:
             self._count(key.namespace, now, 1)
         if now is not None and now.demand.least != now.demand.most:
             estimated.add(key)
@@ -181,4 +182,4 @@ def _is_release(before: ChargeEntry, now: ChargeEntry | None) -> bool:
     if old.stage is Stage.PENDING or not before.demand.expected:
         return False
     # A preemptible pod that begins to terminate is still charged in full.
-    return now is None or not old.is_preemptible or now != before._replace(payer=old._replace(stage=Stage.LEAVING))
+    return now is None or not old.is_preemptible or now != replace(before, payer=replace(old, stage=Stage.LEAVING))

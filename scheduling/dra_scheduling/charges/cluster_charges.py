@@ -128,9 +128,9 @@ class ClusterCharges:
     def freed_by(self, pods: Iterable[Pod]) -> dict[str, Amounts]:
         """Return, by queue, what evicting these pods takes off `staying`: a claim only with its last staying user."""
         freed: dict[str, Amounts] = {}
-        for payer, demand in self._entries_of(pods, are_last_users=True):
-            if payer.stage <= Stage.PROMISED:
-                freed[payer.queue] = plus(freed.get(payer.queue, {}), demand.expected)
+        for one in self._entries_of(pods, are_last_users=True):
+            if one.payer.stage <= Stage.PROMISED:
+                freed[one.payer.queue] = plus(freed.get(one.payer.queue, {}), one.demand.expected)
         return freed
 
     @property

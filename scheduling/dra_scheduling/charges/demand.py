@@ -1,7 +1,9 @@
 """What requests will be charged, as far as that can be told before a node is chosen."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple
+
+import msgspec
+from msgspec.structs import astuple
 
 from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
 from dra_scheduling.basics.mappings import add_count
@@ -27,7 +29,7 @@ from dra_scheduling.queues.amounts import INFINITE, NO_AMOUNTS, NODE_RESOURCES, 
 MOST_ESTIMATES = 4096
 
 
-class ChargeRange(NamedTuple):
+class ChargeRange(msgspec.Struct, frozen=True, gc=False):
     """The charge is between `least` and `most`. `expected` is what a queue counts as requested meanwhile."""
 
     least: Amounts = NO_AMOUNTS
@@ -42,7 +44,7 @@ class ChargeRange(NamedTuple):
     @classmethod
     def of_all(cls, parts: Sequence["ChargeRange"]) -> "ChargeRange":
         """Return the sum."""
-        return parts[0] if len(parts) == 1 else cls(*map(sum_of, zip(*parts, strict=True)))
+        return parts[0] if len(parts) == 1 else cls(*map(sum_of, zip(*map(astuple, parts), strict=True)))
 
 
 def sum_of(parts: Iterable[Amounts]) -> dict[str, int]:

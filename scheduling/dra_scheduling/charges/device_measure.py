@@ -5,7 +5,8 @@ are immutable, so no later change of a DeviceClass alters a charge, with or with
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import NamedTuple
+
+import msgspec
 
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.devices.consumable_capacity import full_name
@@ -30,7 +31,7 @@ MOST_NAMES = 4096
 CounterLookup = Callable[[PoolKey], Mapping[CounterKey, int]]
 
 
-class ClaimResults(NamedTuple):
+class ClaimResults(msgspec.Struct, frozen=True, gc=False):
     """The devices of one claim with its requests. Only a special claim has `mappings`."""
 
     requests: tuple[DeviceRequest, ...]
@@ -74,16 +75,15 @@ class DeviceMeasure:
 
     def of_results(self, claim: ClaimResults, device_of: DeviceLookup, counters_of: CounterLookup) -> dict[str, int]:
         """Return the amounts for an allocation. Admin access is free, and a device that is not published counts 1."""
-        classes = {name: one.device_class_name for request in claim.requests for name, one in alternatives_of(request)}
-        names = {one.request_name: one.resource_name for one in claim.mappings}
         amounts: dict[str, int] = {}
-        request, resources = None, list[DeviceResource]()
+        request = None
+        resources: list[DeviceResource] = []
         for result in claim.results:
             if result.admin_access:
                 continue
             if result.request != request:
                 request = result.request
-                resources = self.counting(classes.get(request, ""), names.get(request, ""))
+                resources = self.counting(*_named_by(claim, request))
             for resource in resources:
                 amount = ONE_DEVICE
                 is_part = resource.counter or (resource.capacity and result.consumed_capacity)
@@ -96,6 +96,21 @@ class DeviceMeasure:
                     )
                 add_count(amounts, resource.name, amount)
         return amounts
+
+
+def _named_by(claim: ClaimResults, request: str) -> tuple[str, str]:
+    """Return the class and the extended resource that a result's request names; empty where it has none."""
+    class_name = resource_name = ""
+    for one in claim.requests:
+        if one.exactly is not None and one.name == request:
+            class_name = one.exactly.device_class_name
+        for alternative in one.first_available:
+            if f"{one.name}/{alternative.name}" == request:
+                class_name = alternative.device_class_name
+    for mapping in claim.mappings:
+        if mapping.request_name == request:
+            resource_name = mapping.resource_name
+    return class_name, resource_name
 
 
 def extended_names_of(resource: DeviceResource) -> set[str]:

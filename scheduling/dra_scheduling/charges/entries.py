@@ -1,8 +1,11 @@
 """Derives the charge entry of a pod from its commitment, and that of a claim from the allocation in the ledger."""
 
 from collections.abc import Collection, Mapping
+from functools import lru_cache
+from operator import attrgetter
 from types import MappingProxyType
-from typing import NamedTuple
+
+import msgspec
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
@@ -19,7 +22,7 @@ from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
 from dra_scheduling.model.holds import whole_amounts
-from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey, shared_key
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
@@ -33,9 +36,10 @@ from dra_scheduling.state.pod_commitment import Commitment
 
 NOBODY = ChargeEntry(Payer("", Stage.PENDING), ChargeRange())
 """For a claim that may be charged once its group is known."""
+_pod_of = attrgetter("pod")
 
 
-class ChargeSources(NamedTuple):
+class ChargeSources(msgspec.Struct, frozen=True):
     """The parts of a cluster that charges are derived from."""
 
     scheduler_names: frozenset[str]
@@ -51,7 +55,7 @@ class ChargeSources(NamedTuple):
     instance_types: Mapping[str, InstanceType] = MappingProxyType({})
 
 
-class ClaimUser(NamedTuple):
+class ClaimUser(msgspec.Struct, frozen=True, gc=False):
     """What a claim's entry needs to know of a pod. `pod` is set for the special claim alone."""
 
     payer: Payer
@@ -59,7 +63,7 @@ class ClaimUser(NamedTuple):
     pod: ObjectKey | None = None
 
 
-class PodEntry(NamedTuple):
+class PodEntry(msgspec.Struct, frozen=True, gc=False):
     """A pod's own entry and the claims that it uses, those that are not created yet included."""
 
     own: ChargeEntry
@@ -75,7 +79,7 @@ class LastCharge(Value, frozen=True):
     amounts: dict[str, int]
 
 
-class ClaimEntry(NamedTuple):
+class ClaimEntry(msgspec.Struct, frozen=True, gc=False):
     """A claim's entry, the pools and the group that it depends on, and what is to be remembered of it."""
 
     own: ChargeEntry
@@ -83,7 +87,7 @@ class ClaimEntry(NamedTuple):
     last: LastCharge | None = None
 
 
-class EntryReader(NamedTuple):
+class EntryReader(msgspec.Struct, frozen=True):
     """Derives entries, and keeps nothing."""
 
     sources: ChargeSources
@@ -113,9 +117,8 @@ class EntryReader(NamedTuple):
         )
         if from_dra:
             claims[_special_key(pod)] = ClaimUser(payer, pod=key)
-        requests = commitment.charge.amounts.items()
-        own = self.measure.of_requests([one for one in requests if one[0] not in from_dra] if from_dra else requests)
-        return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), claims)
+        own = _exact_charge(self.measure, tuple(commitment.charge.amounts.items()), tuple(from_dra))
+        return PodEntry(ChargeEntry(payer, own), claims)
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
         """Return the entry of a claim, None if no queue has to do with it."""
@@ -131,13 +134,15 @@ class EntryReader(NamedTuple):
             inputs.update(one.device_id.pool_key for one in (held.results if held and users else ()))
             own = self._pending(key, claim, users, held)
             return ClaimEntry(own or NOBODY, frozenset(inputs)) if own or inputs else None
-        devices = [one.device_id for one in held.results if self.measure.has_fractions or one.consumed_capacity]
         # Only its pod says which extended resources a special claim stands for.
-        is_known = (users or not (claim and special_owner(claim))) and all(map(self._is_published, devices))
+        is_known = bool(users) or not (claim and special_owner(claim))
+        for one in held.results:
+            if self.measure.has_fractions or one.consumed_capacity:
+                inputs.add(one.device_id.pool_key)
+                is_known = is_known and self._is_published(one.device_id)
         amounts = self._amounts(held) if is_known or last is None else last.amounts
-        inputs.update([one.pool_key for one in devices])
         return ClaimEntry(
-            ChargeEntry(payer, ChargeRange.exactly(amounts)),
+            ChargeEntry(payer, ChargeRange(amounts, amounts, amounts)),
             frozenset(inputs),
             None if uid is None else LastCharge(key, uid, payer.queue, dict(amounts)),
         )
@@ -182,7 +187,7 @@ class EntryReader(NamedTuple):
         """Return the devices that the ledger has for the claim, whichever source names them."""
         placements = self.sources.placements
         mappings: tuple[ContainerExtendedResourceRequest, ...] = ()
-        for owner in [user.pod for user in users if user.pod]:
+        for owner in filter(None, map(_pod_of, users)):
             if special := _special_of(placements.commitment_of(owner)):
                 return ClaimResults(
                     special.device_requests, special.allocation.devices.results, special.container_mappings
@@ -216,8 +221,9 @@ class EntryReader(NamedTuple):
             unused = Payer(queue, Stage.PLACED, tolerations=ANYWHERE) if groups else Payer(queue, Stage.LEAVING)
             return unused if queue else None
         if not payers[1:]:
-            queue, stage, is_preemptible, barrier, _ = payers[0]
-            return Payer(labelled_queue(claim) or queue, stage, is_preemptible or stage is Stage.LEAVING, barrier)
+            only = payers[0]
+            is_preemptible = only.is_preemptible or only.stage is Stage.LEAVING
+            return Payer(labelled_queue(claim) or only.queue, only.stage, is_preemptible, only.barrier)
         queue = labelled_queue(claim) or self._first_queue(claim, {one.queue for one in payers})
         staying = [one for one in payers if one.stage is not Stage.LEAVING]
         stage, barrier = min(one.stage for one in payers), min(one.barrier for one in payers)
@@ -259,6 +265,14 @@ def labelled_queue(claim: ResourceClaim | None) -> str:
     return claim.metadata.labels.get(QUEUE_LABEL, "")
 
 
+@lru_cache(maxsize=1024)
+def _exact_charge(
+    measure: DeviceMeasure, requests: tuple[tuple[str, int], ...], from_dra: tuple[str, ...]
+) -> ChargeRange:
+    """Return the charge of a placed pod's own requests, as one object for its replicas."""
+    return ChargeRange.exactly(measure.of_requests([one for one in requests if one[0] not in from_dra]))
+
+
 def _groups_of(claim: ResourceClaim | None) -> list[JobKey]:
     if claim is None:
         return []
@@ -282,8 +296,9 @@ def _special_of(commitment: Commitment | None) -> ExtendedResourceClaimAllocatio
 def _claims_of(pod: Pod, group: Job | None, payer: Payer) -> dict[ObjectKey, ClaimUser]:
     names, claims = claim_names(pod), {}
     for entry in pod.spec.resource_claims:
-        # No real name has a slash. The members of a group agree on this one, so their claim is requested once.
-        unmade = f"{group.key if group and entry in group.claims else pod.metadata.uid}/{entry.name}"
-        if name := names.get(entry.name, unmade):
-            claims[ObjectKey(pod.metadata.namespace, name)] = ClaimUser(payer, entry.resource_claim_template_name or "")
+        if (name := names.get(entry.name)) is None:
+            # No real name has a slash. The members of a group agree on this one, so their claim is requested once.
+            name = f"{group.key if group and entry in group.claims else pod.metadata.uid}/{entry.name}"
+        if name:
+            claims[shared_key(pod.metadata.namespace, name)] = ClaimUser(payer, entry.resource_claim_template_name)
     return claims

@@ -8,6 +8,8 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.charge_book import ChargeBook
@@ -87,10 +89,9 @@ class QueueLimits:
             # Otherwise the charges of the trial would be derived for this alone, and again after it.
             return None
         book = self._charges.book()
-        entry = None if book is None else book.pods.get(pod.key)
-        if book is None or entry is None or entry.own.payer.queue == OTHER_SCHEDULERS:
+        if book is None or (entry := book.pods.get(pod.key)) is None or entry.own.payer.queue == OTHER_SCHEDULERS:
             return None
-        if (Pod, pod.key) in self._planned or is_system_pod(pod):
+        if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
             return None
         refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
         return refusal or self._against_ceilings(book, entry)
@@ -103,7 +104,7 @@ class QueueLimits:
     def has_ceiling(self, pod: Pod) -> bool:
         """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
         job = self._sources.jobs.job_of(pod)
-        return not is_system_pod(pod) and (not job.is_preemptible or self._has_limit(job.queue))
+        return (not job.is_preemptible or self._has_limit(job.queue)) and not is_system_pod(pod)
 
     def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
         """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
@@ -123,7 +124,7 @@ class QueueLimits:
             return
         if not self._planned:
             self._planned_sums.set_paths(self._sources.tree.attached)
-        payer = entry.own.payer._replace(stage=Stage.PLACED)
+        payer = replace(entry.own.payer, stage=Stage.PLACED)
         self._set_planned((Pod, pod.key), ChargeEntry(payer, entry.own.demand))
         for key, claim in self._claims_of(book, entry):
             if key in found or claim.payer.stage is Stage.PENDING:
@@ -156,8 +157,9 @@ class QueueLimits:
     def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
         own = pod.own.payer.queue
         for key, claim in self._claims_of(book, pod):
-            is_owned = claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key))
-            if is_owned and claim.payer.queue not in {own, OTHER_SCHEDULERS}:
+            if claim.payer.queue in {own, OTHER_SCHEDULERS}:
+                continue
+            if claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key)):
                 message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
                 return Refusal(
                     reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=ClusterEvent.CHARGES | ClusterEvent.CLAIMS

@@ -4,7 +4,8 @@ from collections import OrderedDict
 from collections.abc import Mapping
 from enum import IntEnum, auto
 from itertools import takewhile
-from typing import NamedTuple
+
+import msgspec
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.barriers import OPEN, NodeBarrier, Tolerations
@@ -24,7 +25,7 @@ class Stage(IntEnum):
     PENDING = auto()
 
 
-class Payer(NamedTuple):
+class Payer(msgspec.Struct, frozen=True, gc=False):
     """Who is charged, and at which stage. A pod on a node has that node's `barrier`, any other its `tolerations`."""
 
     queue: str
@@ -34,7 +35,7 @@ class Payer(NamedTuple):
     tolerations: Tolerations = ()
 
 
-class ChargeEntry(NamedTuple):
+class ChargeEntry(msgspec.Struct, frozen=True, gc=False):
     """The charge for one pod's own requests, or for one claim. The demand is exact unless it is pending."""
 
     payer: Payer
@@ -52,12 +53,14 @@ class Figure(IntEnum):
     REQUESTED = auto()
 
 
-FIGURES = {
+FIGURES: dict[Stage, tuple[Figure, ...]] = {
     Stage.PLACED: (Figure.CHARGED, Figure.STAYING, Figure.REQUESTED),
     Stage.PROMISED: (Figure.CHARGED, Figure.STAYING, Figure.REQUESTED, Figure.PROMISED),
     Stage.LEAVING: (Figure.CHARGED, Figure.LEAVING),
     Stage.PENDING: (Figure.REQUESTED,),
 }
+_REQUESTING = tuple(stage for stage, figures in FIGURES.items() if Figure.REQUESTED in figures)
+_BESIDES_REQUESTED = {stage: tuple(one for one in FIGURES[stage] if one is not Figure.REQUESTED) for stage in FIGURES}
 _OVERLAPPING = (Stage.PROMISED, Stage.LEAVING)
 _Sums = dict[tuple[str, Figure], Amounts]
 
@@ -100,28 +103,27 @@ class QueueSums:
         """Sum up along another tree, given as the path from each queue to the top."""
         self._paths, self._of_descendants = paths, {}
         for (queue, figure), amounts in self._own.items():
-            self._add_above(queue, figure, amounts, 1)
+            for ancestor in paths.get(queue, ())[1:]:
+                _add_to(self._of_descendants, ancestor, (figure,), amounts, 1)
 
     def replace(self, before: ChargeEntry | None, now: ChargeEntry | None) -> None:
         """Count an entry instead of another one. Placing a pod seldom changes what its queue requests."""
         before = before if before and before.demand.expected else None
         now = now if now and now.demand.expected else None
-        unchanged = Figure.REQUESTED if before and now and _request_of(before) == _request_of(now) else None
-        if before is not None:
-            self._count(before, -1, unchanged)
-        if now is not None:
-            self._count(now, 1, unchanged)
+        figures = _BESIDES_REQUESTED if before and now and _is_same_request(before, now) else FIGURES
+        if before is not None and (old := figures[before.payer.stage]):
+            self._count(before, -1, old)
+        if now is not None and (new := figures[now.payer.stage]):
+            self._count(now, 1, new)
 
-    def _count(self, entry: ChargeEntry, sign: int, unchanged: Figure | None) -> None:
-        (queue, stage, is_preemptible, _, _), amounts = entry.payer, entry.demand.expected
+    def _count(self, entry: ChargeEntry, sign: int, figures: tuple[Figure, ...]) -> None:
+        queue, stage = entry.payer.queue, entry.payer.stage
         handed_over = self._handed_over(queue) if stage in _OVERLAPPING else None
-        for figure in FIGURES[stage]:
-            if figure is not unchanged:
-                self._add(queue, figure, amounts, sign)
-        if not is_preemptible and stage <= Stage.PROMISED:
-            self._add(queue, Figure.NON_PREEMPTIBLE, amounts, sign)
+        if not entry.payer.is_preemptible and stage <= Stage.PROMISED:
+            figures += (Figure.NON_PREEMPTIBLE,)
+        self._add(queue, figures, entry.demand.expected, sign)
         if handed_over is not None and handed_over != (now := self._handed_over(queue)):
-            self._add(queue, Figure.CHARGED, plus(handed_over, now, -1), 1)
+            self._add(queue, (Figure.CHARGED,), plus(handed_over, now, -1), 1)
 
     def _handed_over(self, queue: str) -> Amounts:
         """Return what passes from leaving pods to promised ones within the queue, and so is charged only once."""
@@ -130,22 +132,26 @@ class QueueSums:
         promised = self._own.get((queue, Figure.PROMISED), NO_AMOUNTS)
         return {name: min(amount, leaving[name]) for name, amount in promised.items() if name in leaving}
 
-    def _add(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:
-        _add_to(self._own, (queue, figure), amounts, sign)
-        if len(self._paths.get(queue, ())) > 1:
-            self._add_above(queue, figure, amounts, sign)
-
-    def _add_above(self, queue: str, figure: Figure, amounts: Amounts, sign: int) -> None:
+    def _add(self, queue: str, figures: tuple[Figure, ...], amounts: Amounts, sign: int) -> None:
+        _add_to(self._own, queue, figures, amounts, sign)
         for ancestor in self._paths.get(queue, ())[1:]:
-            _add_to(self._of_descendants, (ancestor, figure), amounts, sign)
+            _add_to(self._of_descendants, ancestor, figures, amounts, sign)
 
 
-def _request_of(entry: ChargeEntry) -> tuple[str, Amounts]:
-    return entry.payer.queue, entry.demand.expected if Figure.REQUESTED in FIGURES[entry.payer.stage] else NO_AMOUNTS
+def _is_same_request(one: ChargeEntry, other: ChargeEntry) -> bool:
+    if one.payer.stage not in _REQUESTING or other.payer.stage not in _REQUESTING:
+        return False
+    return one.payer.queue == other.payer.queue and one.demand.expected == other.demand.expected
 
 
-def _add_to(sums: _Sums, key: tuple[str, Figure], amounts: Amounts, sign: int) -> None:
-    if total := plus(sums.get(key, NO_AMOUNTS), amounts, sign):
-        sums[key] = total
-    else:
-        sums.pop(key, None)
+def _add_to(sums: _Sums, queue: str, figures: tuple[Figure, ...], amounts: Amounts, sign: int) -> None:
+    """Add to some figures of a queue. Mostly they are the same amounts, and are then added to once."""
+    last: Amounts | None = None
+    total = NO_AMOUNTS
+    for figure in figures:
+        if (before := sums.get((queue, figure), NO_AMOUNTS)) != last:
+            last, total = before, plus(before, amounts, sign)
+        if total:
+            sums[queue, figure] = total
+        else:
+            sums.pop((queue, figure), None)

@@ -43,8 +43,9 @@ _encoder = msgspec.json.Encoder(enc_hook=str)
 
 
 class _Asker(NamedTuple):
-    """A pod's requests, and the preferred alternatives of its claims with the number of pods that share each."""
+    """Equal pods: their requests, and the preferred alternatives of their claims with the pods that share each."""
 
+    pods: int
     requests: Resources
     alternatives: list[tuple[Alternative, int]]
 
@@ -84,8 +85,10 @@ class _Supply:
 
 def mix_of(cluster: Cluster, pods: Sequence[Pod]) -> tuple[PodMix, int]:
     """Return the mix, and how many of the pods ask for devices that some node has."""
-    askers, supply = list(_askers(cluster, pods)), _Supply(cluster)
-    counts = Counter(one for asker in askers for one, _ in _selected(asker))
+    askers, supply, counts = list(_askers(cluster, pods)), _Supply(cluster), Counter[Expressions]()
+    for asker in askers:
+        for expressions, _ in _selected(asker):
+            counts[expressions] += asker.pods
     commonest = sorted(counts, key=lambda one: (-counts[one], one))[:MOST_SELECTIONS]
     matching = {one: pools for one in sorted(commonest) if (pools := supply.matching(one))}
     samples, demand, known = defaultdict[str, list[tuple[int, int, int]]](list), Counter[Expressions](), 0
@@ -97,12 +100,12 @@ def mix_of(cluster: Cluster, pods: Sequence[Pod]) -> tuple[PodMix, int]:
             if shares := next(iter(matching.get(expressions, ())), None):
                 amount = shares.taken(asked.wish, asked.wanted, shares.own) // users
                 taken[shares.pool.key.driver] += amount
-                demand[expressions] += amount
+                demand[expressions] += amount * asker.pods
         for source, amount in (+taken).items():
             # A pod that no node is large enough for says nothing about those that can run.
             if any(amount <= most[0] and cpu <= most[1] and memory <= most[2] for most in supply.nodes[source]):
-                samples[source].append((amount, cpu, memory))
-        known += bool(+taken)
+                samples[source] += [(amount, cpu, memory)] * asker.pods
+        known += asker.pods if +taken else 0
     uses = (
         _use(source, found, supply, tuple(_sought(source, supply, matching, demand)))
         for source, found in sorted(samples.items())
@@ -127,16 +130,20 @@ def _askers(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[_Asker]:
     written = {key: _expressions(claim.spec) for key, claim in claims.items()}
     counts = Counter(text for texts in written.values() for text in texts)
     common = set(sorted(counts, key=lambda text: (-counts[text], len(text), text))[:MOST_EXPRESSIONS])
+    equal = defaultdict[bytes, list[tuple[Pod, list[tuple[ResourceClaimSpec, int]]]]](list)
     for pod, own in zip(pods, keys, strict=True):
-        asker = _Asker(pod_requests(pod), [])
-        for claim in (claims[key] for key in own if key in claims and written[key] <= common):
-            sharers = max(users[claim.key], len(claim.status.reserved_for))
-            asker.alternatives.extend((one, sharers) for one in preferred(claim.spec))
+        read = [(key, claims[key]) for key in own if key in claims and written[key] <= common]
+        specs, spec = [(one.spec, max(users[key], len(one.status.reserved_for))) for key, one in read], pod.spec
+        text = _encoder.encode((specs, spec.containers, spec.init_containers, spec.resources, spec.overhead))
+        equal[text].append((pod, specs))
+    for same in equal.values():
+        pod, specs = same[0]
+        asker = _Asker(len(same), pod_requests(pod), [(one, n) for each, n in specs for one in preferred(each)])
         for name in extended_names(asker.requests):
             if (serving := cluster.classes.serving(name)) is not None:
                 asked = ExactDeviceRequest(device_class_name=serving.metadata.name, count=asker.requests.get(name))
-                spec = ResourceClaimSpec(DeviceClaim((DeviceRequest("r", asked),)))
-                asker.alternatives.extend((one, 1) for one in preferred(spec))
+                special = ResourceClaimSpec(DeviceClaim((DeviceRequest("r", asked),)))
+                asker.alternatives.extend((one, 1) for one in preferred(special))
         yield asker
 
 

@@ -36,6 +36,8 @@ class JobOrder:
         self._delayed: dict[str, _Heap] = {}
         self._positions = JobPositions(cluster)
         self._refused_early: set[str] = set()
+        self._steady: set[int] = set()
+        """The tickets of lone pods whose place was checked in this call: decisions about others do not move them."""
         self._touched = queue.touched_queues
         """The queues whose next job the serving order may not know."""
         self._serving: ServingOrder | None = None
@@ -54,6 +56,7 @@ class JobOrder:
             self._touched.clear()
             self._serving = None
         self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), set()
+        self._steady.clear()
         self._sort_in(now)
         for heap in self._heaps_in_order(decided):
             turn, _, entry = heapq.heappop(heap)
@@ -131,7 +134,7 @@ class JobOrder:
 
     def _next_of(self, queue: str, decided: Container[str]) -> _Heap:
         ready = self._settled(self._ready, queue, decided)
-        if queue in self._refused_early or len(self._refused_early) >= EARLY_REFUSALS:
+        if queue not in self._delayed or queue in self._refused_early or len(self._refused_early) >= EARLY_REFUSALS:
             return ready
         delayed = self._settled(self._delayed, queue, decided)
         return delayed if delayed and (not ready or delayed[0] < ready[0]) else ready
@@ -143,8 +146,12 @@ class JobOrder:
             turn, ticket, entry = heap[0]
             uid = entry.pod.metadata.uid
             is_open = self._queue.is_current(ticket, uid) and uid not in decided
+            if is_open and ticket in self._steady:
+                return heap
             current = self._positions.turn(entry.pod, entry.arrived) if is_open else None
             if current == turn:
+                if self._cluster.jobs.group_of(entry.pod) is None:
+                    self._steady.add(ticket)
                 return heap
             heapq.heappop(heap)
             if current is not None:

@@ -76,22 +76,29 @@ class JobPositions:
         """Return the pod's queue and sort key."""
         cluster = self._cluster
         job, place = cluster.jobs.job_of(pod), _place(cluster, pod)
-        queue = job.queue if cluster.queues and place is None else NO_QUEUE
+        has_queues, priority, own = bool(cluster.queues), job.priority, pod.rank
+        queue = job.queue if has_queues and place is None else NO_QUEUE
         # Without Queues, pods that merely have the same owner keep the order that kube-scheduler gives them.
-        if not job.is_gang and (not cluster.queues or cluster.jobs.group_of(pod) is None):
-            missing, age, rank, task = 1, (pod.metadata.creation_timestamp, arrived), pod.rank, LAST_TASK
+        if not job.is_gang and (not has_queues or cluster.jobs.group_of(pod) is None):
+            fullness, age, rank, task = (
+                Fullness.BELOW_MINIMUM,
+                (pod.metadata.creation_timestamp, arrived),
+                own,
+                LAST_TASK,
+            )
         else:
             missing, rank, task = self._missing_of(job), job.rank, task_order(pod)
+            fullness = (
+                Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
+            )
             if job.is_gang and missing > 0:
                 age = self._age_of(job)
             else:
                 # A task priority goes before the order in which the members arrived.
                 age = (job.created, arrived if task == LAST_TASK else 0.0)
-        fullness = Fullness.BELOW_MINIMUM if missing > 0 else Fullness.ABOVE_MINIMUM if missing else Fullness.AT_MINIMUM
-        queue, priority = (
-            (NO_QUEUE, job.priority + REPAIR_PRIORITY) if self._repairs(job, pod) else (queue, job.priority)
-        )
-        return JobTurn(queue, -priority, place is None, place or 0, fullness, age, rank, task, pod.rank)
+            if self._repairs(job, pod):
+                queue, priority = NO_QUEUE, priority + REPAIR_PRIORITY
+        return JobTurn(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
         """Return about the pods that are placed in this pod's turn."""

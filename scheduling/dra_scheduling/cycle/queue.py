@@ -360,6 +360,8 @@ class SchedulingQueue:
         This is instead of `take`, for a caller that keeps its own order. It takes pods by `take_waiting`.
         """
         self._ring(now)
+        if not (self._ready or self._delayed):
+            return []
         found = [*(one[1:] for one in self._ready), *self._delayed]
         self._ready, self._delayed = [], []
         return [self._entries[uid] for ticket, uid in found if self.is_current(ticket, uid)]

@@ -23,6 +23,9 @@ class EntryState(Enum):
     PACED = "paced"
     """Ready, but its tenant floods the loop."""
 
+    # That of `Enum` is written in Python, and every change of state is counted in a dictionary.
+    __hash__ = object.__hash__
+
 
 class BindFailures(Value, frozen=True, kw_only=True):
     """How often the binds of a pod failed, and until when it is therefore left alone."""

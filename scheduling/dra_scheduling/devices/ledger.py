@@ -135,7 +135,8 @@ class Ledger(OldLedger):
         self.taken_count = 0
         self.cooldown: Cooldown = NoCooldown() if cooldown is None else cooldown
         self._held: dict[Source, Held] = {}
-        self._pools: dict[PoolKey, TakenDevices] = {}
+        self._pools: dict[tuple[str, str], TakenDevices] = {}
+        """By pool. A slice of a device's id equals its `pool_key`, and is made much faster."""
         self._journal = Journal() if journal is None else journal
 
     @property
@@ -183,7 +184,7 @@ class Ledger(OldLedger):
 
     def is_taken(self, device: DeviceID) -> bool:
         """Whether any source says that somebody has the device or a share of it."""
-        taken = self._pools.get(device.pool_key)
+        taken = self._pools.get(device[:2])
         return taken is not None and taken.has(device.device)
 
     def has_share(self, holder: Holder, share: Share) -> bool:
@@ -261,7 +262,7 @@ class Ledger(OldLedger):
             self._touch(device).shared.setdefault(device.device, {})[source] = (said.holder, tuple(mine))
 
     def _touch(self, device: DeviceID) -> TakenDevices:
-        key = device.pool_key
+        key = device[:2]
         taken = self._pools.get(key)
         if taken is None:
             taken = self._pools[key] = TakenDevices()
@@ -285,7 +286,7 @@ class Ledger(OldLedger):
 
     def _clear(self, device: DeviceID) -> None:
         """Drop what is kept of a device that nobody has any more."""
-        key, name = device.pool_key, device.device
+        key, name = device[:2], device.device
         taken = self._pools.get(key)
         if taken is None:
             return

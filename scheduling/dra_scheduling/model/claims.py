@@ -125,7 +125,8 @@ class DeviceRequestAllocationResult(Value, frozen=True):
     @property
     def device_id(self) -> DeviceID:
         """The device's identity."""
-        return DeviceID(self.driver, self.pool, self.device)
+        # Without the constructor of a named tuple, which takes twice as long.
+        return tuple.__new__(DeviceID, (self.driver, self.pool, self.device))
 
 
 class DeviceAllocationConfiguration(Value, frozen=True):

@@ -394,7 +394,7 @@ def claim_key(pod: Pod, entry: str) -> ObjectKey | None:
     None where no claim is needed, where the one of a template is not made yet, and where there is no such entry.
     """
     name = claim_names(pod).get(entry)
-    return ObjectKey(pod.metadata.namespace, name) if name else None
+    return shared_key(pod.metadata.namespace, name) if name else None
 
 
 keep_old_names(__name__)

@@ -75,11 +75,15 @@ class ServingOrder:
     def _rank(self, queue: str, leaf: str) -> Rank:
         table, demand = self._table, self._demands[leaf]
         held, entitled = table.charges.staying(queue), table.entitled(queue)
-        then = plus(held, demand)
-        wanted = {name: then[name] for name, amount in demand.items() if amount}
+        then, deserved = plus(held, demand), table.deserved(queue)
+        is_over_quota = is_over_share = False
+        for name, amount in demand.items():
+            if amount and then[name] > deserved.get(name, 0):
+                # No queue is entitled to less than it deserves.
+                is_over_quota, is_over_share = True, is_over_share or then[name] > entitled.get(name, 0)
         return (
-            _exceeds(wanted, table.deserved(queue)),
-            _exceeds(wanted, entitled),
+            is_over_quota,
+            is_over_share,
             -table.tree.terms(queue).priority,
             table.dominant_share(then, entitled),
             table.dominant_share(held, entitled),
@@ -124,7 +128,7 @@ def in_victim_order(
 
 
 def _exceeds(amounts: Amounts, bound: Amounts) -> bool:
-    for name, amount in amounts.items():  # noqa: SIM110 - asked for every job, and a generator costs more
+    for name, amount in amounts.items():  # noqa: SIM110 - asked for every victim, and a generator costs more
         if amount > bound.get(name, 0):
             return True
     return False

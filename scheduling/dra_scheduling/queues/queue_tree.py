@@ -121,7 +121,10 @@ class QueueTree:
 
     def with_ancestors(self, queues: Iterable[str]) -> list[str]:
         """Return the queues and all above them, each once, children before their parents."""
-        depths = {name: len(path) - level for path in map(self.path, queues) for level, name in enumerate(path)}
+        paths = list(map(self.path, queues))
+        if len(paths) == 1:
+            return list(paths[0])
+        depths = {name: len(path) - level for path in paths for level, name in enumerate(path)}
         return sorted(depths, key=depths.__getitem__, reverse=True)
 
     def children(self, queue: str) -> Sequence[str]:

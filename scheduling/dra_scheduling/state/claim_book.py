@@ -5,6 +5,7 @@ published or not.
 """
 
 from collections.abc import Callable, Collection, Iterable
+from itertools import filterfalse
 from operator import attrgetter
 from typing import NamedTuple
 
@@ -199,7 +200,7 @@ class ClaimBook:
         before = ledger.said_by(source) or NOTHING_HELD
         if before == now:
             return []
-        taken = [device for device in now.devices if not ledger.is_taken(device)]
+        taken = list(filterfalse(ledger.is_taken, now.devices))
         if now.shares:
             taken += [share.device for share in now.shares if not ledger.has_share(now.holder, share)]
         if devices := now.everything:
