@@ -31,16 +31,14 @@ ALL_COMMANDS = (
     own_commands.COMPLETION,
     own_commands.VERSION,
 )
-LATER_FLAGS = frozenset(
-    {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"}
-)
-"""Flags that give way where an abbreviation also fits an older one, so that `--s` still is `--scheduler-name`."""
-SHARD_FLAGS = frozenset({"--shard", "--shard-label"})
-REPLAY_FLAGS = frozenset(
+LATER_FLAGS = (
+    {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"},
     {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
-    | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"}
+    | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"},
+    {"--shard", "--shard-label"},
 )
-"""These came later still."""
+"""Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
+_RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}
 EPILOG = """\
 Flags may also stand before the command, as in `%(prog)s --context prod -n team-a claims`.
 `%(prog)s COMMAND --help` describes a command, with examples.
@@ -80,8 +78,8 @@ class _CommandParser(argparse.ArgumentParser):
 
     def _get_option_tuples(self, option_string: str) -> list[Any]:
         found = super()._get_option_tuples(option_string)
-        later = [one for one in found if one[1] in LATER_FLAGS | REPLAY_FLAGS | SHARD_FLAGS]
-        return [one for one in found if one not in later] or [one for one in later if one[1] in LATER_FLAGS] or found
+        oldest = min((_RELEASE_OF.get(one[1], 0) for one in found), default=0)
+        return [one for one in found if _RELEASE_OF.get(one[1], 0) == oldest]
 
 
 class _ProgramParser(argparse.ArgumentParser):
