@@ -27,7 +27,7 @@ from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.staleness import MOVED, grace_of
 from dra_scheduling.jobs.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.holds import MOVE, Hold
+from dra_scheduling.model.holds import LONGEST_WAIT_SECONDS, MOVE, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.brake import is_being_evicted
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
@@ -38,8 +38,6 @@ RETRY_SECONDS = 120.0
 """After a move whose evictions did not happen. Otherwise a webhook that refuses them would keep the places for ever."""
 SMALL_GANG, SECONDS_A_MEMBER = 16, 0.01
 """A small gang is searched for after each release, before other jobs have a turn. A larger one pauses by its size."""
-LONGEST_WAIT_SECONDS = 3_600.0
-"""So long the new places wait for the end of the members. Any user can write a grace period."""
 MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CHARGES
 SHOWN_NODES = 3
 

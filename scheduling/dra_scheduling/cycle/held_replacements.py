@@ -23,15 +23,13 @@ from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.device_faults import DEVICE_FAULT
-from dra_scheduling.model.holds import CONTROLLER, MOVE, REPLACEMENT, Hold, hold_key
+from dra_scheduling.model.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.workloads import ScalableObject
 from dra_scheduling.victims.promises import is_leaving
 
 DEFAULT_SECONDS = 60.0
-LONGEST_WAIT_SECONDS = 3_600.0
-"""So long a hold waits for a terminating member. Any user can write a grace period, and the other places idle."""
 SLACK_SECONDS = 5.0
 """The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
 EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})

@@ -14,6 +14,8 @@ RESERVATION = "reservation"
 """The kinds of holds. Each has one part of the loop that makes them."""
 CONTROLLER = "controller"
 """The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
+LONGEST_WAIT_SECONDS = 3_600.0
+"""So long a gang's places wait for a terminating member. Any user can write a grace period, and the places idle."""
 
 
 class Beneficiary(NamedTuple):
