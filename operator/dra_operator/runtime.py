@@ -31,6 +31,8 @@ from dra_operator.roles.cluster_api.role import ClusterApiRole, management_conne
 from dra_operator.roles.kwok.role import KwokRole
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.roles.podgroups.role import PodGroupsRole
+from dra_operator.roles.scheduler.leaderless_shards import LeaderlessShards
+from dra_operator.roles.scheduler.pod_status import PodStatusWriter
 from dra_operator.roles.scheduler.role import SchedulerRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.audit import Audit
@@ -42,8 +44,8 @@ from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.tuning import WATCH_SECONDS
 from dra_operator.watch.upgrades import Upgrades
 from dra_operator.watch.watches import Watches
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.shards import ShardScope
 from dra_scheduling.wire import KubernetesObject
 
 FINISH_SECONDS = 4.0
@@ -239,7 +241,7 @@ class Runtime:
             )
         bad_input = BadInput(recorder, self._pod_refused(), self._supply())
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
-        self._intake = self._new_intake(api, bad_input, (self.view, device_problems, *self._roles.values()))
+        self._intake = self._new_intake(api, recorder, bad_input, (self.view, device_problems, *self._roles.values()))
         api.learn = self._intake.learn
         if ResourceClaim in self.watches:
             DEVICES.labels("allocated").set_function(self.view.devices_taken)
@@ -261,12 +263,19 @@ class Runtime:
         )
         self._spawn(recorder.run(), audit.run(), self._watch_the_watches(), self._go(api))
 
-    def _new_intake(self, api: HttpApi, bad_input: BadInput, listeners: Sequence[CacheListener]) -> Intake:
+    def _new_intake(
+        self, api: HttpApi, recorder: Recorder, bad_input: BadInput, listeners: Sequence[CacheListener]
+    ) -> Intake:
         if (shard := self.settings.own_shard) is None:
             return Intake(self.cache, self.watches, bad_input, listeners)
         scope = ShardScope(shard, self.settings.scheduler_name)
-        intake = ShardIntake(self.cache, self.watches, bad_input, listeners, api=api, scope=scope)
+        leadership = self._leaderships[Role.SCHEDULER]
+        status = PodStatusWriter(api, recorder, self.cache, clock=self._clock, may_write=lambda: leadership.is_leading)
+        leaderless = LeaderlessShards(self.settings, api=api, scope=scope, status=status, leadership=leadership)
+        intake = ShardIntake(self.cache, self.watches, bad_input, (*listeners, leaderless), api=api, scope=scope)
         self._spawn(*intake.jobs())
+        if shard.is_default and self.settings.leader_elect:
+            self._spawn(status.run(), leaderless.run(intake.set_led_shards))
         return intake
 
     def _progress(self, kind: Kind) -> int:

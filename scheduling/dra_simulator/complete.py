@@ -452,7 +452,7 @@ def _groups(
             reader.files[subject_of(group)] = file
             yield _edited(group, generations.get(owner.uid, 0))
         elif group.key in stored and stored[group.key].is_managed and grouper.source(key) is not None:
-            yield updated(stored[group.key], group)
+            yield grouper.in_shard(updated(stored[group.key], group))
 
 
 def _dated(groups: Iterable[PodGroup], pods: Iterable[Pod], grouper: PodGrouper, now: str) -> Iterator[PodGroup]:

@@ -4,13 +4,12 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kept_queue import kept_queue
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue
-from dra_scheduling.model.shards import DEFAULT_SHARD, Shard, ShardScope, group_of, id_of_group
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 
 Kind = type[KubernetesObject]
@@ -24,7 +23,7 @@ class ShardSight:
         self.scope = ShardScope(shard, scheduler_names)
         self._followed: dict[tuple[Kind, ObjectKey], KubernetesObject] = {}
         self._dependents: dict[str, set[ObjectKey]] = {}
-        """The pods that have named a group or a queue."""
+        """The pods that have named a group, an owner or a queue."""
 
     def changes(
         self, kind: Kind, key: ObjectKey, value: KubernetesObject | None, pods: Mapping[ObjectKey, Pod]
@@ -32,16 +31,16 @@ class ShardSight:
         """Yield the change as the shard sees it, and those that follow for the `pods` that it has seen."""
         yield kind, key, None if value is None else self.scope.seen(value)
         if isinstance(value, Pod):
-            for name in filter(None, (group_of(value), kept_queue(value))):
+            for name in filter(None, (*speakers_of(value), kept_queue(value))):
                 self._dependents.setdefault(name, set()).add(key)
         last = value or self._followed.pop((kind, key), None)
-        if not isinstance(last, Queue | PodGroup | KubernetesPodGroup):
+        if not isinstance(last, Queue | SpeakingObject):
             return
         if value is not None:
             self._followed[kind, key] = value
-        if self.scope.follow(last, is_gone=value is None):
-            names = self._dependents.get(last.name if isinstance(last, Queue) else id_of_group(last), ())
-            yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
+        changed = self.scope.follow(last, is_gone=value is None)
+        names = {name for one in changed for name in self._dependents.get(one, ())}
+        yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
 
 
 def shards_among(nodes: Iterable[Node], label: str) -> list[str]:

@@ -9,6 +9,7 @@ from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.queues import Queue, QueueSpec
 from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import write
 from dra_simulator.__main__ import main
 from dra_simulator.doctor.shard_checks import shard_findings
@@ -16,6 +17,7 @@ from dra_simulator.testing.builders import node, pod
 
 NAMES = frozenset({"dra-scheduler"})
 SHARDS = [Shard("default"), Shard("a"), Shard("b")]
+TRAIN = BatchJob(ObjectMeta(name="train", namespace="default", uid="job-uid"))
 JOB = (OwnerReference("batch/v1", "Job", "train", "job-uid", controller=True),)
 
 
@@ -65,6 +67,12 @@ FINDINGS = {
         [],
         ["warning: 1 job with pods in several shards: Job default/train (a, b)"],
     ),
+    "label of the owner": (
+        [of("c", TRAIN), of("a", pod("x"), JOB), of("b", pod("y"), JOB)],
+        SHARDS,
+        [],
+        ["error: 2 pending pods in no shard: default/x (c), default/y (c)"],
+    ),
     "queues": (
         [queue("top"), of("a", queue("team", "top")), of("b", pod("x"), **{QUEUE_LABEL: "team"})],
         SHARDS,
@@ -106,6 +114,19 @@ def test_explain_asks_only_the_nodes_of_the_pods_shard(dra) -> None:
     assert '"nb"' not in asked
     assert "Shard c has 0 of 3 nodes" in dra("explain", "pod/x", "-o", "wide").out
     assert '"nb"' in dra("explain", "pod/p", "-o", "json", "--shard-label", "none").out
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_commands_go_by_the_label_of_an_owner(order, tmp_path, capsys) -> None:
+    path, objects = tmp_path / "cluster.json", [*WHOLE, of("b", TRAIN), of(None, pod("x"), JOB)]
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [*map(write, objects[::order])]}))
+    main(["explain", "pod/x", "-f", str(path), "-o", "wide"])
+    assert "Shard b has 1 of 3 nodes" in capsys.readouterr().out
+    main(["dump", "--shard", "default", "-f", str(path), "-o", "json"])
+    pods = {
+        one["metadata"]["name"]: one["spec"] for one in json.loads(capsys.readouterr().out)["items"] if "spec" in one
+    }
+    assert pods["x"]["schedulerName"] == "dra-scheduler of shard b"
 
 
 def test_other_commands_take_a_shard_or_say_that_they_have_none(dra, tmp_path, capsys) -> None:

@@ -4,13 +4,14 @@ from asyncio import sleep
 
 import pytest
 
+from dra_cluster.job_sets import JOB_SET_API, definition
 from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import DRIVER, NAMESPACE, RESOURCES, claim_spec, manifest, queue_object
 from dra_kube.api import MERGE_PATCH
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.shards import WRITER_LABEL
+from dra_scheduling.model.shards import NO_LEADER, WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice
 from dra_soak.cluster_objects import instance_type, node_pool
 from dra_soak.network import FaultRates
@@ -20,6 +21,7 @@ from dra_soak.sharded_site import SHARDS, ShardedSite, shard_labels
 NODE_A = "/api/v1/nodes/a"
 PODS = f"/api/v1/namespaces/{NAMESPACE}/pods"
 GROUPS = f"/apis/scheduling.run.ai/v2alpha2/namespaces/{NAMESPACE}/podgroups"
+DEPLOYMENT = f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments/serve"
 LOW = {"priorityClassName": "low"}
 
 
@@ -43,6 +45,23 @@ def add_queue(site, name, shard, quota):
     queue = queue_object(QueueSet(name=name, parent="", quota=quota, limit=float("inf"), weight=1))
     queue["metadata"]["labels"] = shard_labels(shard)
     site.server.put(queue)
+
+
+def add_owner(site, kind, name, shard, parent=None, **rest):
+    """Create a workload, and return the metadata of what it controls."""
+    version, _, kind = kind.rpartition("/")
+    metadata = {"namespace": NAMESPACE, "uid": name, "labels": shard_labels(shard), **(parent or {})}
+    site.server.put(manifest(version, kind, name, metadata, **rest))
+    return owned_by(version, kind, name)
+
+
+def owned_by(version, kind, name):
+    return {"ownerReferences": [{"apiVersion": version, "kind": kind, "name": name, "uid": name, "controller": True}]}
+
+
+def condition_of(site, name):
+    conditions = site.server.find("pods", name, NAMESPACE)["status"].get("conditions", ())
+    return next((one for one in conditions if one["type"] == "PodScheduled"), {"reason": ""})
 
 
 def writes_of(site):
@@ -228,6 +247,114 @@ def test_pods_follow_the_label_of_the_group_that_they_name_and_one_shard_writes_
         assert site.places() == {"g0": "b", "g1": "b", "lonely": ""}
         assert {name for name, path in written if path.startswith(f"{GROUPS}/gang/")} <= {"b"}
         assert {name for name, path in written if path.startswith(f"{GROUPS}/unlabelled/")} == {"a"}
+
+    site_of().run(story)
+
+
+@pytest.mark.parametrize("owners_are_late", [False, True])
+def test_the_label_of_the_topmost_owner_wins_also_if_the_pod_is_seen_first(owners_are_late) -> None:
+    async def story(site):
+        site.server.collects_at_once = False
+        if not owners_are_late:
+            add_owner(site, "batch/v1/Job", "train", "a")
+        top = add_owner(site, "apps/v1/Deployment", "serve", "b")
+        await sleep(1)
+        site.add_pod("of-set", "a", meta=add_owner(site, "apps/v1/ReplicaSet", "serve-1", "a", top))
+        site.add_pod("own-label", "b", meta=add_owner(site, "batch/v1/Job", "plain", "default"))
+        site.add_pod("of-job", "default", meta=owned_by("batch/v1", "Job", "train"))
+        if owners_are_late:
+            await sleep(1)
+            add_owner(site, "batch/v1/Job", "train", "a")
+        written = writes_of(site)
+        await sleep(10)
+        assert site.places() == {"of-job": "a", "of-set": "b", "own-label": "b"}
+        assert not [path for name, path in written if name == "default" and "/pods/" in path]
+        site.replicas["a"].kill()
+        site.replicas["a"].start()
+        await sleep(3)
+        assert site.kept("a", Pod) == {"of-job"}
+
+    site_of().run(story)
+
+
+def test_waiting_pods_follow_a_new_label_of_their_owner_but_not_its_deletion() -> None:
+    async def story(site):
+        top = add_owner(site, "apps/v1/Deployment", "serve", "a")
+        await sleep(1)
+        owned = add_owner(site, "apps/v1/ReplicaSet", "serve-1", "default", top)
+        for name in ("p0", "p1", "p2"):
+            site.add_pod(name, "default", gpus=2, meta=owned)
+            await sleep(1)
+        site.move(DEPLOYMENT, "b")
+        await sleep(5)
+        assert site.places() == {"p0": "a", "p1": "b", "p2": ""}
+        # The garbage collector has yet to come to the ReplicaSet.
+        site.server.collects_at_once = False
+        site.server.call("DELETE", DEPLOYMENT)
+        await sleep(5)
+        site.server.call("PATCH", f"{PODS}/p2", {"metadata": {"labels": {"touched": "yes"}}}, MERGE_PATCH)
+        await sleep(5)
+        assert site.places() == {"p0": "a", "p1": "b", "p2": ""}
+
+    site_of().run(story)
+
+
+def test_the_label_of_a_custom_workload_reaches_the_shards_by_its_podgroup() -> None:
+    site = site_of()
+    site.replicas["binder"].environment["DRA_ROLES"] = "binder,podgroups"
+    site.server.put(definition(JOB_SET_API, "JobSet"))
+    part = {"name": "w", "replicas": 1, "template": {"spec": {"parallelism": 2}}}
+    labels = {"jobset.sigs.k8s.io/replicatedjob-name": "w", "jobset.sigs.k8s.io/job-index": "0"}
+
+    async def story(site):
+        top = add_owner(site, "jobset.x-k8s.io/v1alpha2/JobSet", "train", "typo", spec={"replicatedJobs": [part]})
+        job = add_owner(site, "batch/v1/Job", "train-w-0", "default", top, spec={"parallelism": 2})
+        for name in ("g0", "g1"):
+            site.add_pod(name, "default", meta={**job, "labels": labels})
+        await sleep(70)
+        assert [condition_of(site, name)["reason"] for name in ("g0", "g1")] == [NO_LEADER] * 2
+        site.move(f"/apis/jobset.x-k8s.io/v1alpha2/namespaces/{NAMESPACE}/jobsets/train", "b")
+        await sleep(5)
+        assert site.places() == {"g0": "b", "g1": "b"}
+
+    site.run(story)
+
+
+def test_the_pods_of_a_shard_without_a_leader_say_so_until_it_has_one() -> None:
+    async def story(site):
+        site.add_pod("typo", "c")
+        site.add_pod("large", "a", gpus=3)
+        site.add_pod("gated", "c", schedulingGates=[{"name": "example.com/gate"}])
+        await sleep(70)
+        reasons = {name: condition_of(site, name)["reason"] for name in ("typo", "large", "gated")}
+        assert (reasons["typo"], reasons["large"]) == (NO_LEADER, "Unschedulable")
+        assert reasons["gated"] != NO_LEADER
+        (event,) = (one for one in site.server.objects("events").values() if "shard c" in str(one))
+        assert "typo" in event["metadata"]["name"]
+        assert "large" not in site.kept("default", Pod)
+
+        site.replicas["a"].kill()
+        await sleep(100)
+        assert "no scheduler leads the shard a," in condition_of(site, "large")["message"]
+        site.replicas["a"].start()
+        site.move(f"{PODS}/typo", "b")
+        await sleep(25)
+        written = writes_of(site)
+        await sleep(70)
+        assert (condition_of(site, "large")["reason"], site.places()["typo"]) == ("Unschedulable", "b")
+        assert not [path for _, path in written if "/pods/" in path]
+
+    site_of().run(story)
+
+
+def test_a_shard_takes_back_a_late_word_that_it_has_no_leader() -> None:
+    async def story(site):
+        site.add_pod("large", "a", gpus=3)
+        await sleep(5)
+        late = {**condition_of(site, "large"), "reason": NO_LEADER}
+        site.server.call("PATCH", f"{PODS}/large/status", {"status": {"conditions": [late]}}, MERGE_PATCH)
+        await sleep(5)
+        assert condition_of(site, "large")["reason"] == "Unschedulable"
 
     site_of().run(story)
 

@@ -35,7 +35,7 @@ rules:
   # A name cannot restrict the creation of an object.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [create]
+    verbs: [create{{ if and (eq $role "scheduler") $.Values.shards }}, list{{ end }}]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     {{- $leases := list $name }}

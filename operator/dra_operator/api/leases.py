@@ -6,7 +6,7 @@ error ends it, a request that hangs outlives the Lease, and it writes local time
 
 import asyncio
 import math
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Iterable
 from contextlib import suppress
 from http import HTTPStatus
 
@@ -38,6 +38,17 @@ def lease_name(role: str) -> str:
 def leader_name(role: str, settings: Settings) -> str:
     """Return as what a role leads: the scheduler of a shard has a Lease of its own."""
     return f"{role}-{settings.shard}" if settings.shard and role == Role.SCHEDULER else role
+
+
+def leases_path(namespace: str) -> str:
+    """Return the path of the Leases in a namespace."""
+    return f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases"
+
+
+def leases_of_shards(leases: Iterable[Json]) -> dict[str, Json]:
+    """Return those of the Leases that belong to a shard, by its name."""
+    prefix = f"{lease_name(Role.SCHEDULER)}-"
+    return {name.removeprefix(prefix): one for one in leases if (name := one["metadata"]["name"]).startswith(prefix)}
 
 
 def provider_role(provider: str) -> str:
@@ -132,7 +143,7 @@ class Election:
 
     @property
     def _collection(self) -> str:
-        return f"/apis/coordination.k8s.io/v1/namespaces/{self._namespace}/leases"
+        return leases_path(self._namespace)
 
     async def run(self) -> None:
         """Take part until cancelled."""

@@ -34,6 +34,7 @@ from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settin
 from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 
 LEADING = frozenset(Role)
@@ -100,6 +101,7 @@ def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:
     return [
         lease,
         *([msgspec.structs.replace(lease, verb="get", name=lease_name(Role.SCHEDULER))] if settings.shard else ()),
+        *([msgspec.structs.replace(lease, verb="list")] if settings.shard == DEFAULT_SHARD else ()),
         *(msgspec.structs.replace(lease, verb=verb, name=one) for one in names for verb in ("get", "update")),
     ]
 

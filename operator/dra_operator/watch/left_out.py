@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
+from itertools import chain, repeat, zip_longest
 from sys import intern
 from typing import NamedTuple
 
@@ -10,7 +11,7 @@ from dra_scheduling.model.ids import ObjectKey
 
 
 class Omission(NamedTuple):
-    """One dropped object. It is needed once one of its `places` is the shard's: a node, a pool or a group."""
+    """One dropped object. It is needed once one of its `places` is the shard's: a node, a pool or a job."""
 
     uid: str
     places: tuple[str, ...]
@@ -54,11 +55,21 @@ class LeftOut:
         """Whether something is left out that belongs to the place."""
         return place in self._counts
 
+    def places(self, prefix: str) -> list[str]:
+        """Return the places with this prefix at which something is left out."""
+        return [place for place in self._counts if place.startswith(prefix)]
+
     def at(self, places: Iterable[str]) -> Iterator[tuple[Kind, ObjectKey]]:
-        """Yield what belongs to one of the places. It reads all omissions, so ask for many places at once."""
-        wanted = frozenset(filter(self.has_any_at, places))
-        for kind, texts in self._by_kind.items() if wanted else ():
-            yield from ((kind, _key(name)) for name, text in texts.items() if not wanted.isdisjoint(text.split("\n")))
+        """Yield what belongs to one of the places. It reads back to the oldest of those, so ask for many at once."""
+        wanted = frozenset(places)
+        missing = sum(self._counts[place] for place in wanted)
+        newest_first = (zip(repeat(kind), reversed(texts.items())) for kind, texts in self._by_kind.items())
+        for kind, (name, text) in filter(None, chain.from_iterable(zip_longest(*newest_first))):
+            if not missing:
+                return
+            if found := wanted.intersection(text.split("\n")):
+                missing -= len(found)
+                yield kind, _key(name)
 
 
 def _name(key: ObjectKey) -> str:

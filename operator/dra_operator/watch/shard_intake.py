@@ -5,8 +5,9 @@ And a pod, claim or slice that was passed on stays until it is deleted, so the s
 for a deletion.
 """
 
-from collections.abc import Coroutine, Iterable, Sequence
+from collections.abc import Coroutine, Sequence
 from functools import partial
+from typing import get_args
 
 import orjson
 
@@ -20,26 +21,25 @@ from dra_operator.watch.intake import BadInput, CacheListener, Intake, Raw
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_operator.watch.left_out import LeftOut, Omission
 from dra_operator.watch.session import version_of
-from dra_operator.watch.shard_needs import ShardNeeds, group_place, node_place, pool_place
+from dra_operator.watch.shard_needs import SHARD_PLACE, ShardNeeds, node_place, pool_place, speaker_place
 from dra_operator.watch.watches import Watches
 from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kept_queue import kept_queue
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.queues import Queue
-from dra_scheduling.model.shards import BY_LABEL, ShardScope, group_of, id_of_group
+from dra_scheduling.model.shards import BY_LABEL
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, key_of
 
 FETCHERS = 8
 LISTED_AFTER: dict[Kind, tuple[Kind, ...]] = {
-    Pod: (Node, PodGroup, KubernetesPodGroup),
+    Pod: (Node, *get_args(SpeakingObject)),
     BindRequest: (Node, Pod),
     ResourceClaim: (Pod, ResourceSlice),
 }
@@ -68,7 +68,7 @@ class ShardIntake(Intake):
         self._api, self._scope = api, scope
         self._left_out = LeftOut()
         self._nodes, self._pools, self._members = InvertedIndex[str](), InvertedIndex[str](), InvertedIndex[str]()
-        """The shard's nodes and slices by place, withheld or not, and its pods by the group that they name."""
+        """The shard's nodes and slices by place, withheld or not, and its pods by their group and controller."""
         self._needs = ShardNeeds(scope, cache, lambda place: self._nodes.has(place) or self._pools.has(place))
         self._withheld: dict[Named, KubernetesObject] = {}
         self._unseen: dict[Named, str] = {}
@@ -88,6 +88,13 @@ class ShardIntake(Intake):
     def jobs(self) -> list[Coroutine[None, None, None]]:
         """Return what is to run until it is cancelled."""
         return [self._fetches.work(self._fetch) for _ in range(FETCHERS)]
+
+    def set_led_shards(self, shards: frozenset[str] | None) -> None:
+        """Take in the pending pods of all other shards than these; with None, of no other shard."""
+        before, self._needs.led_shards = self._needs.led_shards, shards
+        for place in self._left_out.places(SHARD_PLACE) if shards != before else ():
+            if self._needs.is_leaderless(place.removeprefix(SHARD_PLACE)):
+                self._want_place(place)
 
     def observe(self, kind: Kind, event: str | None, raw: Raw) -> None:
         """Take in one watch event; its type is None for an entry of a list."""
@@ -156,8 +163,7 @@ class ShardIntake(Intake):
         if event is not None and known is not None and version(value) < version(known):
             return Novelty.NOTHING
         # First, since the pods of a group are scheduled once it exists.
-        if self._scope.follow(value):
-            self._judge_pods_of(value)
+        self._follow(value)
         seen = self._scope.seen(value)
         if seen is None:
             self._forget(kind, key, (known or value).metadata.uid)
@@ -177,8 +183,8 @@ class ShardIntake(Intake):
             del self._unseen[kind, key]
             known = Queue(ObjectMeta(name=key.name, uid=uid)) if kind is Queue else None
         self._forget(kind, key, uid)
-        if known is not None and known.metadata.uid == uid and self._scope.follow(known, is_gone=True):
-            self._judge_pods_of(known)
+        if known is not None and known.metadata.uid == uid:
+            self._follow(known, is_gone=True)
 
     def _forget(self, kind: Kind, key: ObjectKey, uid: str) -> None:
         known = self._cache.get(kind, key) or self._withheld.get((kind, key))
@@ -198,19 +204,19 @@ class ShardIntake(Intake):
             index, place = self._pools, pool_place(value.spec.driver, value.spec.pool.name)
         else:
             return False
-        if not index.set(key_of(value), (place,)) or not self._left_out.has_any_at(place):
-            return False
-        self._want_place(place)
-        return True
+        return index.set(key_of(value), (place,)) and self._want_place(place)
 
-    def _judge_pods_of(self, value: KubernetesObject) -> None:
-        keys: Iterable[ObjectKey]
-        if isinstance(value, PodGroup | KubernetesPodGroup):
-            keys = self._members.keys_with(group := id_of_group(value))
-            if self._left_out.has_any_at(group_place(group)) and self._scope.may_have_pods_of(group):
-                self._want_place(group_place(group))
-        else:
-            keys = [pod.key for pod in self._cache.of_kind(Pod) if kept_queue(pod) == value.metadata.name]
+    def _follow(self, value: KubernetesObject, *, is_gone: bool = False) -> None:
+        """Judge the pods again whose shard the object changes, and fetch those that may be needed now."""
+        keys: list[ObjectKey] = []
+        for name in sorted(self._scope.follow(value, is_gone=is_gone)):
+            if isinstance(value, Queue):
+                keys += (pod.key for pod in self._cache.of_kind(Pod) if kept_queue(pod) == name)
+                continue
+            keys += self._members.keys_with(name)
+            shard = self._scope.named_by(name)
+            if shard in {"", self._scope.shard.name} or self._needs.is_leaderless(shard):
+                self._want_place(speaker_place(name))
         for key in keys:
             if (pod := self._cache.get(Pod, key)) is not None:
                 self._keep(pod, None)
@@ -219,7 +225,7 @@ class ShardIntake(Intake):
         """Fetch the claims and the BindRequest of a pod, and the pod of a BindRequest, if they came first."""
         companions: list[Named] = []
         if isinstance(value, Pod):
-            self._members.set(value.key, filter(None, (group_of(value),)))
+            self._members.set(value.key, speakers_of(value))
             special = value.status.extended_resource_claim_status
             names = [ObjectKey(value.key.namespace, special.resource_claim_name)] if special is not None else []
             companions = [(ResourceClaim, key) for key in (*claim_keys(value).values(), *names)]
@@ -230,9 +236,13 @@ class ShardIntake(Intake):
             if self._left_out.get(*name) is not None:
                 self._want(name)
 
-    def _want_place(self, place: str) -> None:
+    def _want_place(self, place: str) -> bool:
+        """Fetch what is left out at the place; return whether there is anything."""
+        if not self._left_out.has_any_at(place):
+            return False
         self._new_places.add(place)
         self._want(SEARCH)
+        return True
 
     def _want(self, name: Named) -> None:
         self._wanted.add(name)

@@ -5,6 +5,8 @@ from typing import Any
 
 from dra_kube.resources import Kind
 from dra_operator.watch.cache import Cache
+from dra_scheduling.jobs.owner_shards import owner_id
+from dra_scheduling.jobs.shard_scope import ShardScope, group_id
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.fractions import share_named
@@ -12,12 +14,14 @@ from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.shards import WRITER_LABEL, ShardScope, group_id
+from dra_scheduling.model.shards import WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode, VolumeAttachment
 
 Raw = Mapping[str, Any]
 Places = tuple[str, ...]
+SHARD_PLACE = "s "
+"""With the name of a shard behind it, the place of its pending pods."""
 _NONE: Raw = {}
 
 
@@ -31,9 +35,9 @@ def pool_place(driver: str, pool: str) -> str:
     return f"p {driver}/{pool}"
 
 
-def group_place(group: str) -> str:
-    """Return the place of the pods that name this `group_id`."""
-    return f"g {group}"
+def speaker_place(speaker: str) -> str:
+    """Return the place of the pods of a group or an owner."""
+    return f"g {speaker}"
 
 
 class ShardNeeds:
@@ -45,6 +49,8 @@ class ShardNeeds:
     def __init__(self, scope: ShardScope, cache: Cache, has_place: Callable[[str], bool]) -> None:
         self._scope, self._cache, self._has_place = scope, cache, has_place
         self._shard = scope.shard
+        self.led_shards: frozenset[str] | None = None
+        """The shards that have a leader, for the process that tells the pods of all others why they wait."""
         self.rules: Mapping[Kind, Callable[[Raw, Raw], Places | None]] = {
             Pod: self._of_pod,
             ResourceClaim: self._of_claim,
@@ -65,13 +71,20 @@ class ShardNeeds:
             return None
         return None if places is None or any(map(self._has_place, places)) else places
 
+    def is_leaderless(self, shard: str) -> bool:
+        """Whether the pending pods of another shard are needed, to tell them that."""
+        return self.led_shards is not None and shard not in self.led_shards
+
     def _of_pod(self, metadata: Raw, raw: Raw) -> Places | None:
         spec, namespace = raw["spec"], metadata["namespace"]
-        annotated = (metadata.get("annotations") or _NONE).get(POD_GROUP_ANNOTATION)
-        group = group_id(namespace, annotated, (spec.get("schedulingGroup") or _NONE).get("podGroupName"))
-        is_in_shard = self._scope.shard_by(metadata.get("labels") or _NONE, group) == self._shard.name
-        if is_in_shard and self._scope.schedules(spec.get("schedulerName", "")):
-            return None
+        places: list[str] = []
+        if self._scope.schedules(spec.get("schedulerName", "")):
+            speakers = _speakers_of(metadata, spec)
+            shard = self._scope.shard_by(metadata.get("labels") or _NONE, speakers)
+            if shard == self._shard.name or (not spec.get("nodeName") and self.is_leaderless(shard)):
+                return None
+            places += map(speaker_place, speakers)
+            places += () if spec.get("nodeName") else (SHARD_PLACE + shard,)
         if self._shard.is_default and any(
             share_named(one.get("resourceClaimTemplateName") or "") for one in spec.get("resourceClaims") or ()
         ):
@@ -80,12 +93,11 @@ class ShardNeeds:
         if request is not None and not request.has_ended:
             return None
         node = spec.get("nodeName") or (raw.get("status") or _NONE).get("nominatedNodeName")
-        return (*((node_place(node),) if node else ()), *((group_place(group),) if group else ()))
+        return (node_place(node), *places) if node else tuple(places)
 
     def _of_claim(self, metadata: Raw, raw: Raw) -> Places | None:
-        owners = metadata.get("ownerReferences") or ()
-        pod = next((one["name"] for one in owners if one.get("kind") == "Pod" and one.get("controller")), None)
-        if pod is None or self._has_pod(metadata, pod):
+        owner = _controller_of(metadata)
+        if owner.get("kind") != "Pod" or self._has_pod(metadata, owner["name"]):
             return None
         allocation = (raw.get("status") or _NONE).get("allocation") or _NONE
         results = (allocation.get("devices") or _NONE).get("results") or ()
@@ -109,3 +121,14 @@ class ShardNeeds:
 
     def _has_pod(self, metadata: Raw, name: str) -> bool:
         return self._cache.get(Pod, ObjectKey(metadata["namespace"], name)) is not None
+
+
+def _controller_of(metadata: Raw) -> Raw:
+    return next((one for one in metadata.get("ownerReferences") or () if one.get("controller")), _NONE)
+
+
+def _speakers_of(metadata: Raw, spec: Raw) -> list[str]:
+    namespace, owner = metadata["namespace"], _controller_of(metadata)
+    annotated = (metadata.get("annotations") or _NONE).get(POD_GROUP_ANNOTATION)
+    group = group_id(namespace, annotated, (spec.get("schedulingGroup") or _NONE).get("podGroupName"))
+    return list(filter(None, (group, owner_id(namespace, owner["kind"], owner["name"]) if owner else "")))

@@ -41,6 +41,7 @@ from dra_scheduling.model.formats import versioned
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import SHARD_LABEL
 from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION, NO_DESCRIPTION, Description
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.model.workloads import OwnerObject
@@ -77,7 +78,13 @@ class _Wanted(NamedTuple):
 class PodGrouper:
     """The methods that take in a change return the groups that it may concern."""
 
-    def __init__(self, scheduler_names: frozenset[str], kinds: Iterable[OwnerKind] = WATCHED_OWNERS) -> None:
+    def __init__(
+        self,
+        scheduler_names: frozenset[str],
+        kinds: Iterable[OwnerKind] = WATCHED_OWNERS,
+        shard_label: str = SHARD_LABEL,
+    ) -> None:
+        self._shard_label = shard_label
         self._kinds = {(one.group, one.kind): one for one in kinds}
         self._scheduler_names = scheduler_names
         self._owners = OwnerIndex()
@@ -170,6 +177,11 @@ class PodGrouper:
         except UngroupableError:
             return None
 
+    def in_shard(self, group: PodGroup) -> PodGroup:
+        """Return the group with the shard label of its custom workloads, which the scheduler does not watch."""
+        labels = {name: value for name, value in group.metadata.labels.items() if name != self._shard_label}
+        return replace(group, metadata=replace(group.metadata, labels=labels | self._shard_labels(JobKey(*group.key))))
+
     def ignored_topology(self, group: PodGroup) -> list[str]:
         """Return the annotations of its pods that require a level which the group does not have, with their values."""
         asking: dict[object, tuple[Membership, Pod]] = {}
@@ -197,7 +209,7 @@ class PodGrouper:
     def group(self, key: JobKey) -> PodGroup | Ungroupable | None:
         """Return the PodGroup as it should be; None if it is not wanted, or its workload is not known."""
         if key in self._relayed:
-            labels = MANAGED_BY | _terms_of(self._chain(key)).relayed_labels
+            labels = MANAGED_BY | _terms_of(self._chain(key)).relayed_labels | self._shard_labels(key)
             meta = ObjectMeta(name=key.name, namespace=key.namespace, owner_references=(self._relayed[key],))
             return PodGroup(replace(meta, labels=labels, annotations=_times_of(self._chain(key)).relayed))
         try:
@@ -290,7 +302,12 @@ class PodGrouper:
             shape = self._shape(key, owner, chain[0], terms)
             owner, default = chain[0].reference, default_class(chain[-1].metadata.owner_references)
         named = class_name(first, terms, default) or first.spec.priority_class_name
-        return _pod_group(key, owner, shape, replace(terms, priority_class=named), _times_of(chain))
+        return self.in_shard(_pod_group(key, owner, shape, replace(terms, priority_class=named), _times_of(chain)))
+
+    def _shard_labels(self, key: JobKey) -> dict[str, str]:
+        """Return the shard label of the topmost custom workload that has one."""
+        labels = (label for one in self._chain(key) for label in one.metadata.labels.items())
+        return {name: value for name, value in labels if name == self._shard_label}
 
 
 def is_empty_relay(group: PodGroup) -> bool:

@@ -7,7 +7,7 @@ from http import HTTPStatus
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
 from dra_operator.api.discovery import optional
-from dra_operator.api.leases import RETRY_PART, has_work, lease_name
+from dra_operator.api.leases import RETRY_PART, has_work, lease_name, leases_of_shards, leases_path
 from dra_operator.settings import Role, Settings
 from dra_scheduling.basics.times import seconds_of
 from dra_simulator.doctor.diagnoses import Diagnosis, Health
@@ -42,7 +42,7 @@ async def check_leaders(cluster: ExaminedCluster, installation: Installation) ->
 
 async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> str:
     """Return who holds a Lease and renews it; empty if nobody does."""
-    path = f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases/{name}"
+    path = f"{leases_path(namespace)}/{name}"
     spec: Json = (await cluster.find(path) or {}).get("spec") or {}
     holder, seconds = str(spec.get("holderIdentity") or ""), spec.get("leaseDurationSeconds") or 0
     if not holder or abs(time.time() - seconds_of(spec.get("renewTime") or "")) <= seconds:
@@ -55,16 +55,16 @@ async def live_holder(cluster: ExaminedCluster, namespace: str, name: str) -> st
 
 async def leading_shards(cluster: ExaminedCluster, namespace: str) -> set[str]:
     """Return the shards whose Lease is being renewed, with a Deployment or without."""
-    prefix = f"{lease_name(Role.SCHEDULER)}-"
     try:
-        leases = await cluster.items(f"/apis/coordination.k8s.io/v1/namespaces/{namespace}/leases")
+        leases = leases_of_shards(await cluster.items(leases_path(namespace)))
     except ApiError as error:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         return set()
-    names = [name for one in leases if (name := one["metadata"]["name"]).startswith(prefix)]
-    holders = await asyncio.gather(*(live_holder(cluster, namespace, name) for name in names))
-    return {name.removeprefix(prefix) for name, holder in zip(names, holders, strict=True) if holder}
+    holders = await asyncio.gather(
+        *(live_holder(cluster, namespace, one["metadata"]["name"]) for one in leases.values())
+    )
+    return {name for name, holder in zip(leases, holders, strict=True) if holder}
 
 
 async def _of_role(cluster: ExaminedCluster, installation: Installation, role: Role, shard: str) -> Diagnosis:

@@ -1,18 +1,18 @@
 """Whether shards divide the cluster: nothing is in two of them, nothing in none, and no job is torn between them."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple, TypeVar, get_args
 
 from dra_operator.api.leases import lease_name
 from dra_operator.settings import Role
+from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, group_of
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.kept_queue import kept_queue
-from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue
-from dra_scheduling.model.shards import DEFAULT_SHARD, Shard, ShardScope, group_of
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.wire import KubernetesObject
 from dra_simulator.doctor.diagnoses import Diagnosis, Health, some_of
 from dra_simulator.doctor.examined_cluster import ExaminedCluster
@@ -21,7 +21,7 @@ from dra_simulator.doctor.leader_checks import leading_shards, live_holder
 from dra_simulator.output import counted
 
 K = TypeVar("K", bound=KubernetesObject)
-KINDS = (Node, Pod, Queue, PodGroup, KubernetesPodGroup, NodeClaim, BindRequest)
+KINDS = (Node, Pod, Queue, NodeClaim, BindRequest, *get_args(SpeakingObject))
 
 
 class _Division(NamedTuple):

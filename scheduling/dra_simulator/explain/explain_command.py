@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.shards import DEFAULT_SHARD, Shard, ShardScope
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
 from dra_scheduling.model.workloads import BatchJob
 from dra_simulator.complete import ManifestSubject, subject_of
 from dra_simulator.eviction_flags import eviction_of

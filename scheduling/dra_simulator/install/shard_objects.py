@@ -19,6 +19,7 @@ def with_shards(objects: Sequence[Json], names: Sequence[str]) -> list[Json]:
         if not names or one["metadata"]["name"] != SCHEDULER:
             continue
         if one["kind"] == "Role":
+            one["rules"][0]["verbs"].append("list")
             one["rules"][-1]["resourceNames"] += [f"{SCHEDULER}-{name}" for name in (DEFAULT_SHARD, *names)]
         elif one["kind"] in {"Deployment", "PodDisruptionBudget"}:
             found += [_of_shard(one, name) for name in names]

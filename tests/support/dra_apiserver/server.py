@@ -67,7 +67,7 @@ class MemoryServer:
         self._roots: dict[str, dict[str, ServedKind]] = {}
         self._of_manifests: dict[tuple[str, str], ServedKind] = {}
         self._applied: dict[tuple[str, str], Json] = {}
-        self._collects_at_once = collects_at_once
+        self.collects_at_once = collects_at_once
         for kind in usual_kinds():
             self.serve(kind)
         self._writes = ObjectWrites(self.store, now, new_id or map("uid-{}".format, itertools.count(1)).__next__)
@@ -169,7 +169,7 @@ class MemoryServer:
         self.store.tell()
 
     def _finish(self) -> None:
-        if self._collects_at_once:
+        if self.collects_at_once:
             self._collector.collect()
         self.store.tell()
 

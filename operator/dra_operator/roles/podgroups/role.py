@@ -56,7 +56,8 @@ class PodGroupsRole:
     ) -> None:
         self._api, self._cache, self._tell, self._leadership = api, cache, tell, leadership
         kinds = watched_owners(settings.owner_kinds)
-        self._grouper = PodGrouper(settings.scheduler_name, kinds)
+        self._grouper = PodGrouper(settings.scheduler_name, kinds, settings.shard_label)
+        self._shard_label = settings.shard_label
         self._watches = {kind: WorkloadWatch(api, kind, self._grouper, self._owner_changed) for kind in kinds}
         self._queue: WorkQueue[JobKey] = WorkQueue("podgroups")
         self._hurried: dict[JobKey, bool] = {}
@@ -157,10 +158,11 @@ class PodGroupsRole:
         return oldest.metadata.uid if (generation or 0) <= seen else None
 
     def _wanted(self, key: JobKey, confirmed: str) -> PodGroup | Ungroupable | None:
-        """Return the group as it should be. Of one without pods, only the description is kept up to date."""
+        """Return the group as it should be. Of one without pods, only description and shard are kept up to date."""
         group, notes = self._grouper.group(key), {CONFIRMED_ANNOTATION: confirmed} if confirmed else {}
         if group is None and (description := self._grouper.description_without_pods(key)) is not None:
-            group, notes[DESCRIPTION_ANNOTATION] = self._stored(key), description
+            stored = self._stored(key)
+            group, notes[DESCRIPTION_ANNOTATION] = stored and self._grouper.in_shard(stored), description
         if not isinstance(group, PodGroup):
             return group
         return replace(group, metadata=replace(group.metadata, annotations=group.metadata.annotations | notes))
@@ -191,7 +193,7 @@ class PodGroupsRole:
             path = POD_GROUPS.collection_path(wanted.key.namespace)
             body = with_carried_minimums(write(wanted)) if is_carried else write(wanted)
             return None if is_empty_relay(wanted) else await self._api.request("POST", path, body)
-        patch = _merge_patch(_managed(stored), _managed(wanted))
+        patch = _merge_patch(_managed(stored, self._shard_label), _managed(wanted, self._shard_label))
         if not patch or not stored.is_managed:
             return None
         if is_carried:
@@ -211,12 +213,13 @@ class PodGroupsRole:
         self._tell(EventMessage(regarding=regarding, severity=EventType.WARNING, reason=WARNING, message=message))
 
 
-def _managed(group: PodGroup) -> Json:
+def _managed(group: PodGroup, *more_labels: str) -> Json:
     """Return the part of a group that this role keeps up to date."""
     spec = {name: value for name, value in write_value(group.spec).items() if name not in LEFT_TO_USERS}
     annotations = {name: group.metadata.annotations.get(name) for name in ANNOTATIONS}
     labels = OwnerTerms.of(group.metadata).relayed_labels if is_relay(group.metadata) else {}
-    return {"metadata": {"annotations": annotations, "labels": labels}, "spec": spec}
+    more = {name: group.metadata.labels.get(name) for name in more_labels}
+    return {"metadata": {"annotations": annotations, "labels": labels | more}, "spec": spec}
 
 
 def _least_subgroups(group: PodGroup) -> list[int | None]:

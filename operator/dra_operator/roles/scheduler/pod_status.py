@@ -24,6 +24,7 @@ from dra_scheduling.cycle.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.messages import NOMINATED
 from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, PodCondition
+from dra_scheduling.model.shards import NO_LEADER
 from dra_scheduling.provisioning.who_provisions import NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Waiting
 
@@ -76,6 +77,11 @@ class _Told:
         self.has_event_to_come = False
 
 
+def _has_left(told: _Told, pod: Pod) -> bool:
+    """Whether the pod has been placed, or has gone to another shard."""
+    return bool(pod.spec.node_name) or pod.spec.scheduler_name != told.pod.spec.scheduler_name
+
+
 class PodStatusWriter:
     """Tells pods why they wait. Everything here runs on the event loop."""
 
@@ -108,13 +114,17 @@ class PodStatusWriter:
             return
         reason = outcome.reasons[0].reason if outcome.reasons else type(outcome).__name__
         if isinstance(outcome, Waiting):
-            told = self._tell(outcome.pod, reason, outcome.message, summary=reason, patience=PASSING_SECONDS)
-            told.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
+            self.waits(outcome.pod, reason, outcome.message)
         else:
             if shown == UNSCHEDULABLE and outcome.pod.metadata.uid in unmarked:
                 shown = NOT_MARKED
             told = self._tell(outcome.pod, queue_reason(outcome) or shown, outcome.message, summary=reason)
             self._event(told, FAILED_SCHEDULING)
+
+    def waits(self, pod: Pod, reason: str, message: str) -> None:
+        """Say on a pod that it waits for somebody else's work, unless that passes in a moment."""
+        told = self._tell(pod, reason, message, summary=reason, patience=PASSING_SECONDS)
+        told.has_event_to_come = reason not in {GATED, CLAIM_NOT_CREATED}
 
     def _nominated(self, outcome: Nominated, shown: str) -> None:
         told = self._tell(outcome.pod, shown, outcome.message, summary=NOMINATED, node=outcome.node)
@@ -145,8 +155,11 @@ class PodStatusWriter:
         if not isinstance(value, Pod) or (told := self._told.get(value.metadata.uid)) is None:
             return
         shown = value.status.nominated_node_name
-        if value.spec.node_name:
+        if _has_left(told, value):
             self.forget(value.metadata.uid)
+        elif any(one.reason == NO_LEADER for one in value.status.conditions):
+            # The default shard learns only at its next look that this one has a leader.
+            self._enqueue(told)
         elif shown != told.node and (told.node or shown == told.former_node):
             # The cache was behind when the nomination changed.
             self._hurry(told)
@@ -272,7 +285,7 @@ class PodStatusWriter:
 
     async def _write(self, told: _Told) -> None:
         cached = self._cached(told)
-        if cached is not None and cached.spec.node_name:
+        if cached is not None and _has_left(told, cached):
             self.forget(cached.metadata.uid)
             return
         if self._says_so(told):

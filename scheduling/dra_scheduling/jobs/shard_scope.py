@@ -1,0 +1,128 @@
+"""What belongs to a shard.
+
+The scheduling loop knows nothing of shards: it is shown no nodes of the others, and their pods as those of another
+scheduler.
+"""
+
+from collections.abc import Iterable, Mapping
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.jobs.owner_shards import OwnerShards, owner_id
+from dra_scheduling.model.holds import HoldSet
+from dra_scheduling.model.kept_queue import kept_queue
+from dra_scheduling.model.kinds import KubernetesObject
+from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
+from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, PodGroup
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.queues import Queue, QueueUsage
+from dra_scheduling.model.shards import INHERITED, OF_SHARD, OWN_USAGE, WRITER_LABEL, Shard, scheduler_of
+from dra_scheduling.model.workloads import OwnerObject
+
+Marked = TypeVar("Marked", QueueUsage, HoldSet)
+SpeakingObject = PodGroup | KubernetesPodGroup | OwnerObject
+"""What can name the shard of a pod, besides the pod."""
+
+
+class ShardScope:
+    """What one shard's scheduler is shown. It follows the labels of groups, owners and Queues, which pods depend on."""
+
+    def __init__(self, shard: Shard, scheduler_names: frozenset[str], objects: Iterable[KubernetesObject] = ()) -> None:
+        self.shard = shard
+        self._names = scheduler_names
+        self._groups: dict[str, str] = {}
+        """The shards of the groups that have the label, by `group_id`."""
+        self._owners = OwnerShards(shard)
+        self._other_queues: dict[str, str] = {}
+        for value in objects:
+            self.follow(value)
+
+    def follow(self, value: KubernetesObject, *, is_gone: bool = False) -> set[str]:
+        """Take note of an object; return the queue or the `speakers_of` the pods that are to be judged again."""
+        labels = value.metadata.labels
+        changed = self._owners.follow(value, is_gone=is_gone) if isinstance(value, OwnerObject | PodGroup) else set()
+        if isinstance(value, Queue):
+            known, key, counts = self._other_queues, value.name, not self.shard.has(labels)
+        elif isinstance(value, PodGroup | KubernetesPodGroup):
+            known, key, counts = self._groups, _id_of_group(value), self.shard.label in labels
+        else:
+            return changed
+        named = self.shard.named_in(labels) if counts and not is_gone else None
+        return changed if exchange(known, key, named) == named else {*changed, key}
+
+    def schedules(self, scheduler_name: str) -> bool:
+        """Whether the shards schedule pods with this name in their spec."""
+        return scheduler_name in self._names
+
+    def named_by(self, speaker: str) -> str:
+        """Return the shard that a group or an owner names, empty for none."""
+        return self._groups.get(speaker) or self._owners.shard_of(speaker)
+
+    def shard_by(self, labels: Mapping[str, str], speakers: Iterable[str]) -> str:
+        """Return the shard of a pod with these labels, unless one of its `speakers_of` names another."""
+        return next(filter(None, map(self.named_by, speakers)), "") or self.shard.named_in(labels)
+
+    def shard_of(self, pod: Pod) -> str:
+        """Return the shard that schedules the pod."""
+        return self.shard_by(pod.metadata.labels, speakers_of(pod))
+
+    def seen(self, value: KubernetesObject) -> KubernetesObject | None:
+        """Return the object as the shard's scheduler is to see it, None if not at all."""
+        match value:
+            case Pod():
+                return self._seen_pod(value)
+            case Node() | NodeClaim() | Queue():
+                return value if self.shard.has(value.metadata.labels) else None
+            case NodePool():
+                return value if self.shard.has(value.spec.template.metadata.labels) else None
+            case QueueUsage():
+                return _marked(value, OWN_USAGE) if value.metadata.name == self.shard.record_name else None
+            case HoldSet() if value.metadata.labels.get(WRITER_LABEL) != self.shard.name:
+                return _marked(value, INHERITED)
+            case _:
+                return value
+
+    def _seen_pod(self, pod: Pod) -> Pod:
+        name = scheduler_of(pod)
+        if name not in self._names:
+            return pod
+        owner = self.shard_of(pod)
+        if owner == self.shard.name and pod.spec.node_name:
+            # Here its queue would count as deleted, and any other queue could evict it.
+            owner = self._other_queues.get(kept_queue(pod), owner)
+        shown = name if owner == self.shard.name else f"{name}{OF_SHARD}{owner}"
+        return pod if shown == pod.spec.scheduler_name else replace(pod, spec=replace(pod.spec, scheduler_name=shown))
+
+
+def group_id(namespace: str, annotated: str | None, of_kubernetes: str | None) -> str:
+    """Return one text for the group that a pod names in its annotation, or else in its spec; empty for none."""
+    if annotated:
+        return f"{namespace}/{annotated}"
+    return f"{namespace}//{of_kubernetes}" if of_kubernetes else ""
+
+
+def group_of(pod: Pod) -> str:
+    """Return the `group_id` of the group that the pod names."""
+    meta = pod.metadata
+    return group_id(
+        meta.namespace, meta.annotations.get(POD_GROUP_ANNOTATION), pod.spec.scheduling_group.pod_group_name
+    )
+
+
+def speakers_of(pod: Pod) -> list[str]:
+    """Return the ids of the pod's group and its controller, as far as it has them. The first with a label decides."""
+    owner = pod.metadata.controller
+    return list(filter(None, (group_of(pod), owner and owner_id(pod.metadata.namespace, owner.kind, owner.name))))
+
+
+def _id_of_group(group: PodGroup | KubernetesPodGroup) -> str:
+    meta = group.metadata
+    return group_id(meta.namespace, meta.name if isinstance(group, PodGroup) else "", meta.name)
+
+
+def _marked(value: Marked, annotation: str) -> Marked:
+    return replace(value, metadata=replace(value.metadata, annotations={**value.metadata.annotations, annotation: ""}))
