@@ -121,15 +121,25 @@ class NextStep:
                 if isinstance(levels, Refusal):
                     return levels
                 self._levels[group.name] = levels
-        if self._unit is not None:
-            counts = self._counts + Counter(cluster.jobs.leaf_of(job, pod) for pod in self.pods)
-            if not self._unit.is_satisfied(counts):
-                return self._too_few(self._unit, counts)
+        if refusal := self._incomplete(self.pods):
+            return refusal
+        usable = self._resolve_claims()
+        # The gang has a turn whenever a member's claim arrives, so this comes before the costly part.
+        if self.unready and (refusal := self._incomplete(usable)):
+            return refusal
         if self._levels or job.root.children:
             self._anchors = cluster.jobs.tally(job).nodes
-        self._sort_into_kinds()
-        ready = Counter({leaf: sum(map(len, kinds.values())) for leaf, kinds in self._members.items()})
-        return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts + ready)
+        self._sort_into_kinds(usable)
+        return self._lacking(job.root) or self._too_few(self._unit or job.root, self._counts_with(usable))
+
+    def _counts_with(self, pods: Iterable[Pod]) -> Counter[str]:
+        return self._counts + Counter(self._cluster.jobs.leaf_of(self.job, pod) for pod in pods)
+
+    def _incomplete(self, pods: Iterable[Pod]) -> Refusal | None:
+        """Return what the job waits for, if these pods are too few for the step."""
+        if self._unit is None or self._unit.is_satisfied(counts := self._counts_with(pods)):
+            return None
+        return self._too_few(self._unit, counts)
 
     def _too_few(self, group: MemberGroup, counts: Mapping[str, int]) -> Refusal:
         if stand_in := next((pod for pod in self.pods if pod.key in self.unready and is_stand_in(pod)), None):
@@ -144,15 +154,20 @@ class NextStep:
         message = f"{self.job.key} waits for pods: {which} needs {group.minimum}, and fewer are ready to be scheduled"
         return Refusal(reason="GangIncomplete", message=message, wake=ClusterEvent.POD | ClusterEvent.MEMBERS)
 
-    def _sort_into_kinds(self) -> None:
-        ready: list[tuple[Pod, PodClass | Refusal, list[ObjectKey]]] = []
-        for pod in sorted(self.pods, key=member_rank):
+    def _resolve_claims(self) -> list[Pod]:
+        """Return the pods that can be tried, in scheduling order."""
+        pods = sorted(self.pods, key=member_rank)
+        for pod in pods:
             resolved = usable_claims(self._cluster, pod)
             if isinstance(resolved, Refusal):
                 self.unready[pod.key] = resolved
             else:
                 self.resolved[pod.key] = resolved
-                ready.append((pod, class_of(self._cluster, pod, resolved), _claims_of(pod, resolved)))
+        return [pod for pod in pods if pod.key in self.resolved]
+
+    def _sort_into_kinds(self, pods: Sequence[Pod]) -> None:
+        claimed = ((pod, self.resolved[pod.key]) for pod in pods)
+        ready = [(pod, class_of(self._cluster, pod, one), _claims_of(pod, one)) for pod, one in claimed]
         users = Counter(key for _, _, claims in ready for key in claims)
         self.shared_claims = {key for key, count in users.items() if count > 1}
         classes = dict.fromkeys(found for _, found, _ in ready if isinstance(found, PodClass))

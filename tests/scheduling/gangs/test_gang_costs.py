@@ -2,6 +2,7 @@
 
 import pytest
 import yaml
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
@@ -13,7 +14,7 @@ from dra_scheduling.cycle.allocate import allocate_job, schedule
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.topology_domains import required_domains
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import Node, PodResourceClaim
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable
 
 # On 42 nodes of 8 GPUs, in ten racks of four nodes and one of two.
@@ -108,6 +109,22 @@ def test_a_surplus_pod_costs_no_more_in_a_larger_gang(group: Json) -> None:
         return calls_to_place(cluster)
 
     assert calls(100) < 1.05 * calls(5)
+
+
+def test_a_gang_that_lacks_one_claim_costs_less_than_twice_one_that_lacks_a_pod() -> None:
+    def calls(reason: str) -> int:
+        cluster = with_gang({"g": {"min": 32}, "pods": {"p": "32x1"}})
+        last = cluster.pending()[-1]
+        if reason == "ClaimNotCreated":
+            entry = PodResourceClaim(name="gpu", resource_claim_template_name="one-gpu")
+            cluster.apply(replace(last, spec=replace(last.spec, resource_claims=(entry,))))
+        else:
+            cluster.remove(type(last), last.key)
+        pods = cluster.pending()
+        assert allocate_job(cluster, pods, SearchBudget())[0][-1].reasons[0].reason == reason
+        return calls_of(lambda: allocate_job(cluster, pods, SearchBudget()))
+
+    assert calls("ClaimNotCreated") < 2 * calls("GangIncomplete")
 
 
 def test_kept_room_follows_nodes_that_move_or_go() -> None:
