@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, nullcontext
 
 LONG_PAUSE = 0.2
 """Giving a slot away for less is not worth it."""
@@ -53,9 +53,9 @@ class Slots:
         self._entry = asyncio.Lock()
 
     @asynccontextmanager
-    async def taken(self) -> AsyncIterator[Slot]:
-        """Return a slot as soon as there is one, for as long as the context lasts."""
-        async with self._entry:
+    async def taken(self, *, ahead: bool = False) -> AsyncIterator[Slot]:
+        """Return a slot as soon as there is one, for as long as the context lasts; `ahead` of the new tasks."""
+        async with nullcontext() if ahead else self._entry:
             await self._semaphore.acquire()
         slot = Slot(self._semaphore)
         try:

@@ -59,7 +59,7 @@ class Binding:
         self._carrier = carrier
         self._view = view
         self._changes = changes
-        self._slots = Slots(concurrency)
+        self.slots = Slots(concurrency)
         self._may_write = may_write
         self._clock = clock
         self._tasks: dict[str, asyncio.Task[None]] = {}
@@ -171,7 +171,7 @@ class Binding:
     async def _run(self, request: BindRequest) -> None:
         BINDING.set(len(self._tasks))
         while True:
-            async with self._slots.taken() as slot:
+            async with self.slots.taken() as slot:
                 with BIND_SECONDS.time():
                     ending = await self._attempt(request, slot)
             BINDS.labels(type(ending).__name__.lower()).inc()

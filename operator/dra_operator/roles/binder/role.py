@@ -180,6 +180,7 @@ class BinderRole:
         self._successes: SuccessWriter = SuccessWriter(
             KubeBindRequests(api),
             view.bind_request,
+            self._binding.slots,
             is_binding=self._binding.is_busy,
             may_write=lambda: leadership.is_leading,
         )

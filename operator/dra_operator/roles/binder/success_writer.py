@@ -11,12 +11,14 @@ from typing import NamedTuple
 
 from dra_binder.ports import BindRequests
 from dra_kube.errors import MissingError
+from dra_operator.concurrency import Slots
 from dra_operator.host import monotonic
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 
 WRITERS = 8
+"""So many of the slots of binds these writes take at most."""
 LONGEST_DELAY = 60.0
 LULL_SECONDS = 1.0
 """Binds of which none has ended for so long are held up by something else than these writes."""
@@ -40,12 +42,14 @@ class SuccessWriter:
         self,
         requests: BindRequests,
         shown: Callable[[ObjectKey], BindRequest | None],
+        slots: Slots,
         *,
         is_binding: Callable[[], bool],
         may_write: Callable[[], bool],
     ) -> None:
         self._requests = requests
         self._shown = shown
+        self._slots = slots
         self._is_binding = is_binding
         self._may_write = may_write
         self._unwritten: dict[ObjectKey, _Success] = {}
@@ -80,12 +84,14 @@ class SuccessWriter:
             return
         while self._is_binding() and monotonic() < min(success.due, self._busy_until):  # noqa: ASYNC110  only in a burst
             await asyncio.sleep(LOOK_SECONDS)
-        if not self._may_write():
-            return
-        shown = self._shown(key)
-        if shown is not None and success.is_news_to(shown):
-            with suppress(MissingError):
-                await self._requests.patch_status(shown, success.status)
+        # It has waited already, and behind a backlog of binds it would not keep its deadline.
+        async with self._slots.taken(ahead=True):
+            if not self._may_write():
+                return
+            shown = self._shown(key)
+            if shown is not None and success.is_news_to(shown):
+                with suppress(MissingError):
+                    await self._requests.patch_status(shown, success.status)
         if self._unwritten.get(key) is success:
             del self._unwritten[key]
 

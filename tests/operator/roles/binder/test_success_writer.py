@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 import pytest
 
+from dra_operator.concurrency import Slots
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.binder.success_writer import LONGEST_DELAY, SuccessWriter
 from dra_scheduling.model.base import ObjectMeta
@@ -57,7 +58,10 @@ class Busy:
 
     def __init__(self) -> None:
         self.shown, self.written, self.is_leading = {}, [], True
-        self.writer = SuccessWriter(self, self.shown.get, is_binding=lambda: True, may_write=lambda: self.is_leading)
+        self.slots = Slots(1)
+        self.writer = SuccessWriter(
+            self, self.shown.get, self.slots, is_binding=lambda: True, may_write=lambda: self.is_leading
+        )
 
     async def patch_status(self, request: BindRequest, _: BindRequestStatus) -> None:
         self.written.append(request.metadata.name)
@@ -107,6 +111,23 @@ def test_a_bind_that_hangs_does_not_hold_successes_back_and_another_request_of_t
         busy.show("replaced", "second")
         await asyncio.sleep(2)
         assert busy.written == ["kept"]
+
+    play(story)
+
+
+def test_a_success_needs_a_slot_and_gets_it_before_the_backlog_of_binds() -> None:
+    async def story(busy: Busy) -> None:
+        async def bind() -> None:
+            async with busy.slots.taken():
+                await asyncio.sleep(10)
+
+        backlog = asyncio.gather(*(bind() for _ in range(5)))
+        busy.bound("a")
+        await asyncio.sleep(9)
+        assert not busy.written
+        await asyncio.sleep(12)
+        assert busy.written == ["a"]
+        await backlog
 
     play(story)
 
