@@ -52,7 +52,9 @@ def run_dump(arguments: argparse.Namespace) -> int:
     """
     snapshot = next(snapshots(arguments, tuple(KIND_OF)))
     snapshot.mention_shards()
-    metadata = {"annotations": {DUMPED_AT: snapshot.now, DUMP_VERSION: str(FORMAT_VERSION), DUMPED_BY: __version__}}
+    # Files in which nothing has a time have no present.
+    when = {DUMPED_AT: snapshot.now} if snapshot.now else {}
+    metadata = {"annotations": {**when, DUMP_VERSION: str(FORMAT_VERSION), DUMPED_BY: __version__}}
     objects = (
         value
         for value in snapshot.objects
