@@ -8,11 +8,11 @@ from msgspec.structs import replace
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.queues import Queue, QueueSpec
-from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.model.shards import NO_LEADER, SHARD_LABEL, Shard
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import write
 from dra_simulator.__main__ import main
-from dra_simulator.doctor.shard_checks import shard_findings
+from dra_simulator.doctor.shard_checks import grouper_findings, shard_findings
 from dra_simulator.testing.builders import node, pod
 
 NAMES = frozenset({"dra-scheduler"})
@@ -94,6 +94,11 @@ def test_the_doctor_names_what_is_wrong_with_the_division(more, shards, whole, e
         assert f"{one.status}: {one.message}".startswith(start)
 
 
+def test_the_doctor_names_a_grouper_with_another_label() -> None:
+    (found,) = grouper_findings(SHARDS, {"right": SHARD_LABEL, "wrong": "zone"})
+    assert found.details == ("wrong",)
+
+
 @pytest.fixture
 def dra(tmp_path, capsys):
     path = tmp_path / "cluster.json"
@@ -112,7 +117,8 @@ def test_explain_asks_only_the_nodes_of_the_pods_shard(dra) -> None:
     assert "Shard a has 1 of 3 nodes" in dra("explain", "pod/p", "-o", "wide").out
     assert "na" in (asked := dra("explain", "pod/p", "-o", "json").out)
     assert '"nb"' not in asked
-    assert "Shard c has 0 of 3 nodes" in dra("explain", "pod/x", "-o", "wide").out
+    assert "Shard c has 0 of 3 nodes" in (asked := dra("explain", "pod/x", "-o", "wide").out)
+    assert "in the shards a, b, default" in " ".join(asked.split())
     assert '"nb"' in dra("explain", "pod/p", "-o", "json", "--shard-label", "none").out
 
 
@@ -127,6 +133,21 @@ def test_commands_go_by_the_label_of_an_owner(order, tmp_path, capsys) -> None:
         one["metadata"]["name"]: one["spec"] for one in json.loads(capsys.readouterr().out)["items"] if "spec" in one
     }
     assert pods["x"]["schedulerName"] == "dra-scheduler of shard b"
+
+
+def test_explain_repeats_that_a_shard_has_no_leader(tmp_path, capsys) -> None:
+    told = write(of("a", pod("x")))
+    told["status"] = {"conditions": [{"type": "PodScheduled", "status": "False", "reason": NO_LEADER}]}
+    (path := tmp_path / "cluster.json").write_text(json.dumps({"kind": "List", "items": [*map(write, WHOLE), told]}))
+    main(["explain", "pod/x", "-f", str(path), "-o", "wide"])
+    assert NO_LEADER in capsys.readouterr().out
+
+
+def test_a_dump_of_files_without_any_time_can_be_read(tmp_path, capsys) -> None:
+    (path := tmp_path / "nodes.json").write_text(json.dumps(write(node("n"))))
+    main(["dump", "--shard", "default", "-f", str(path)])
+    (path := tmp_path / "dump.yaml").write_text(capsys.readouterr().out)
+    assert (main(["simulate", str(path)]), capsys.readouterr().err) == (0, "")
 
 
 def test_other_commands_take_a_shard_or_say_that_they_have_none(dra, tmp_path, capsys) -> None:

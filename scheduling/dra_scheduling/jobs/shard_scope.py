@@ -116,7 +116,8 @@ def group_of(pod: Pod) -> str:
 def speakers_of(pod: Pod) -> list[str]:
     """Return the ids of the pod's group and its controller, as far as it has them. The first with a label decides."""
     owner = pod.metadata.controller
-    return list(filter(None, (group_of(pod), owner and owner_id(pod.metadata.namespace, owner.kind, owner.name))))
+    controller = "" if owner is None else owner_id(pod.metadata.namespace, owner.kind, owner.name)
+    return list(filter(None, (group_of(pod), controller)))
 
 
 def _id_of_group(group: PodGroup | KubernetesPodGroup) -> str:

@@ -57,7 +57,16 @@ async def check_shards(cluster: ExaminedCluster, installation: Installation) -> 
     if not whole and (holder := await live_holder(cluster, settings.namespace, lease_name(Role.SCHEDULER))):
         whole = [holder]
     objects = list(cluster.live.objects(*KINDS))
-    return shard_findings(shards, settings.scheduler_name, objects, whole)
+    groupers = {str(one): one.settings.shard_label for one in installation.of_role(Role.PODGROUPS) if not one.refusal}
+    return [*shard_findings(shards, settings.scheduler_name, objects, whole), *grouper_findings(shards, groupers)]
+
+
+def grouper_findings(shards: Iterable[Shard], labels: Mapping[str, str]) -> Iterator[Diagnosis]:
+    """Yield the finding on Deployments of the role `podgroups` whose label, given by name, is that of no shard."""
+    used = {one.label for one in shards}
+    others = (name for name, label in labels.items() if label not in used)
+    problem = "with the role podgroups and another shard label, so that the label of a JobSet or the like is ignored"
+    return _finding(Health.WARNING, others, "Deployment", problem, "give it the DRA_SHARD_LABEL of the shards")
 
 
 def shard_findings(

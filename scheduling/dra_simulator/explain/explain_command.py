@@ -5,10 +5,11 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
+from dra_scheduling.model.shards import DEFAULT_SHARD, NO_LEADER, Shard
 from dra_scheduling.model.workloads import BatchJob
 from dra_simulator.complete import ManifestSubject, subject_of
 from dra_simulator.eviction_flags import eviction_of
@@ -24,6 +25,7 @@ from dra_simulator.listings import Item, Listing, run_listing
 from dra_simulator.output import Block, Table, counted
 from dra_simulator.problems import InputProblem, UnusableInputError
 from dra_simulator.queues import first_of
+from dra_simulator.shard_sight import SHOWN_SHARDS
 from dra_simulator.snapshots import ReadScope, Snapshot
 from dra_simulator.written_state import written_reason
 
@@ -98,7 +100,11 @@ def _explained(snapshot: Snapshot, cluster: Cluster, pod: Pod) -> tuple[Item, li
     item, blocks = _with_verdicts(view, view.by_key(Pod)[pod.key])
     nodes = f"{len(view.by_key(Node))} of {counted(len(snapshot.by_key(Node)), 'node')}"
     note = f"Shard {name} has {nodes}, by the label {label}."
-    if not pod.spec.node_name:
+    if not view.by_key(Node):
+        note += f" The nodes are in the shards {in_short(snapshot.unchosen_shards, SHOWN_SHARDS)}."
+    if (written := written_reason([pod])) is not None and written.reason == NO_LEADER:
+        note += f" {written.reason}: {written.message}."
+    elif not pod.spec.node_name:
         note += " `dra doctor` says whether it has a scheduler."
     return {**item, "shard": name}, [*blocks, note]
 

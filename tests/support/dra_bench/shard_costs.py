@@ -36,6 +36,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import KubernetesObject
 
 Json = world.Json
@@ -112,6 +113,11 @@ def _uid(kind: int, node: int, place: int) -> str:
     return f"{kind:08x}-0000-4000-8000-{node * 100 + place:012x}"
 
 
+def _job(node: int) -> Json:
+    metadata = {"name": f"training-job-{node:05d}", "namespace": world.NAMESPACE, "uid": _uid(4, node, 0)}
+    return _in_shard({"metadata": metadata}, node)
+
+
 def _pod(node: int, place: int) -> Json:
     pod = world.running_pod(node * PODS + place, world.node_name(node))
     pod["metadata"] |= {"name": _name(node, place), "uid": _uid(0, node, place)}
@@ -119,6 +125,8 @@ def _pod(node: int, place: int) -> Json:
     if place >= PODS - DAEMONS:
         return pod
     pod["spec"]["schedulerName"] = DEFAULT_SCHEDULER_NAME
+    job = {name: _job(node)["metadata"][name] for name in ("name", "uid")}
+    pod["metadata"]["ownerReferences"] = [{"apiVersion": "batch/v1", "kind": "Job", "controller": True, **job}]
     if place < WITH_DEVICE:
         pod["spec"]["resourceClaims"] = [{"name": "gpu", "resourceClaimTemplateName": world.TEMPLATE}]
         pod["status"]["resourceClaimStatuses"] = [{"name": "gpu", "resourceClaimName": _name(node, place)}]
@@ -166,6 +174,7 @@ def _lists(nodes: int, shard: Shard | None) -> dict[type, Iterator[Json]]:
         DeviceClass: iter([world.device_class()]),
         Node: (one for one in labelled if shard is None or shard.has(one["metadata"]["labels"])),
         ResourceSlice: map(world.resource_slice, range(nodes)),
+        BatchJob: map(_job, range(nodes)),
         Pod: each(_pod, PODS),
         BindRequest: each(_request, WITH_DEVICE),
         ResourceClaim: each(_claim, WITH_DEVICE),
