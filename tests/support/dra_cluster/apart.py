@@ -8,7 +8,7 @@ from dataclasses import dataclass
 import pytest
 
 from dra_cluster.mirror import Mirror
-from dra_cluster.operators import BY_PROGRAM, Operators, RunningOperator
+from dra_cluster.operators import PRELOADED, Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.build import chosen_module
@@ -48,7 +48,7 @@ class Apart:
     operators: Operators
     gates: Mapping[str, bool]
 
-    def operator(self, name: str, command: Sequence[str] = BY_PROGRAM, **settings: str) -> RunningOperator:
+    def operator(self, name: str, command: Sequence[str] = PRELOADED, **settings: str) -> RunningOperator:
         """Starts one process with both roles, and waits until it is ready."""
         operator = self.operators.add(
             name, roles="scheduler,binder", account="dra-scheduler", command=command, **settings

@@ -13,6 +13,7 @@ from typing import Self
 
 import yaml
 
+from dra_cluster.preloaded import ForkedProcess
 from dra_cluster.proxy import Proxy
 from dra_controlplane.client import Json
 from dra_controlplane.free_ports import free_port
@@ -24,6 +25,8 @@ from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.kinds import REGISTRY
 
 BY_PROGRAM = (sys.executable, "-m", "dra_operator")
+# The same program without the time of its imports. On macOS a fork without exec is not safe.
+PRELOADED = () if sys.platform == "linux" else BY_PROGRAM
 BY_KOPF = (sys.executable, "-m", "kopf", "run", "-m", "dra_operator", "--all-namespaces", "--standalone")
 # The same program, which looks what the cluster serves every few seconds instead of every minute.
 LOOKING_OFTEN = (
@@ -60,7 +63,7 @@ class RunningOperator:
         self._command = tuple(command)
         self._port = free_port()
         self._settings = dict(settings)
-        self._process: subprocess.Popen[bytes] | None = None
+        self._process: subprocess.Popen[bytes] | ForkedProcess | None = None
 
     @property
     def is_running(self) -> bool:
@@ -88,6 +91,9 @@ class RunningOperator:
             **self._settings,
         }
         with self.log.open("ab") as log:
+            if not self._command:
+                self._process = ForkedProcess(environment, self.log)
+                return
             self._process = subprocess.Popen(
                 [*guarded(), *self._command],
                 env=environment,
@@ -198,7 +204,7 @@ class RunningOperator:
             one["metadata"]["resourceVersion"]
         )
 
-    def _running(self) -> subprocess.Popen[bytes]:
+    def _running(self) -> subprocess.Popen[bytes] | ForkedProcess:
         if self._process is None:
             raise RuntimeError(f"{self.name} was never started")
         return self._process
@@ -221,7 +227,7 @@ class Operators:
             operator.kill()
 
     def add(
-        self, name: str, *, roles: str, account: str, command: Sequence[str] = BY_PROGRAM, **settings: str
+        self, name: str, *, roles: str, account: str, command: Sequence[str] = PRELOADED, **settings: str
     ) -> RunningOperator:
         """A replica that is not started yet, with the rights of a service account; settings without their prefix."""
         # Tests reuse the names of devices, and say which one it is that a pod gets.

@@ -12,13 +12,18 @@ import sys
 PR_SET_PDEATHSIG = 1
 
 
+def end_with(owner: int) -> None:
+    """Lets this process be killed when its parent, which has that id, is gone."""
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+        if os.getppid() != owner:
+            sys.exit("the owner is gone")
+
+
 def main() -> None:
     """Never returns."""
     owner, program, *arguments = sys.argv[1:]
-    if sys.platform == "linux":
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-        if os.getppid() != int(owner):
-            sys.exit("the owner is gone")
+    end_with(int(owner))
     os.execv(program, [program, *arguments])  # noqa: S606  there is no shell to avoid
 
 
