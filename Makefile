@@ -8,6 +8,7 @@ SYNCED := $(VENV)/.synced
 
 TOOLS := PYTHONPATH=$(CURDIR)/tests/support
 SECOND_TRIES ?= 2
+SAMPLE := $(if $(FULL),,--sample)
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
 
 .DEFAULT_GOAL := help
@@ -40,11 +41,11 @@ demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod,
 # by file, on SERVERS control planes: one more than there are cores, because such tests mostly wait. pytest ends with 5
 # where it has no tests to run, as one half has when PYTEST_ARGS names a folder of the other.
 # Real processes race otherwise on a full machine, so up to SECOND_TRIES failed tests of the second half run again, alone.
-test: control-plane ## run the tests (FULL=1: also every case that repeats on the real server what is tested in memory; SECOND_TRIES=0: no second try there)
+test: control-plane ## run the tests (FULL=1: also further seeds, and what repeats on the real server a test in memory; SECOND_TRIES=0: no second try there)
 	@$(TOOLS) $(PY) -m dra_oracle.build >/dev/null || echo "oracle: not built, the tests that need it are skipped"
 	@unit=0; server=0; \
-	$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS) || unit=$$?; \
-	$(BIN)/pytest -n $(SERVERS) --dist loadfile -m controlplane $(if $(FULL),,--sample) $(PYTEST_ARGS) || server=$$?; \
+	$(BIN)/pytest -n auto -m "not controlplane" $(SAMPLE) $(PYTEST_ARGS) || unit=$$?; \
+	$(BIN)/pytest -n $(SERVERS) --dist loadfile -m controlplane $(SAMPLE) $(PYTEST_ARGS) || server=$$?; \
 	again="$(BIN)/pytest --last-failed --last-failed-no-failures none -m controlplane"; \
 	if test $$server = 1 && failed=$$($$again --collect-only -q | grep -c ::) && test $$failed -le $(SECOND_TRIES); then \
 		echo "second try: $$failed failed on the real server. If they pass now, the failure above is a race: please report it"; \
@@ -53,8 +54,8 @@ test: control-plane ## run the tests (FULL=1: also every case that repeats on th
 	$(TOOLS) $(PY) -m dra_browser.chromium_program; \
 	test $$unit.$$server != 5.5 && { test $$unit = 0 || test $$unit = 5; } && { test $$server = 0 || test $$server = 5; }
 
-test-unit: sync ## run the tests that need no API server, on all cores (5 minutes)
-	@$(BIN)/pytest -n auto -m "not controlplane" $(PYTEST_ARGS)
+test-unit: sync ## run the tests that need no API server, on all cores (5 minutes; FULL=1: also further seeds)
+	@$(BIN)/pytest -n auto -m "not controlplane" $(SAMPLE) $(PYTEST_ARGS)
 
 test-workloads: control-plane ## run workloads under the real JobSet, LeaderWorkerSet, KubeRay and MPI controllers (Linux; ONLY="steady and lws")
 	@$(TOOLS) $(PY) -m dra_workloads $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)

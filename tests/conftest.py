@@ -1,12 +1,14 @@
+import gc
 import os
-import uuid
-from collections import Counter
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 import structlog
 from hypothesis import HealthCheck, settings
 
+from dra_cases import sampling
+from dra_cluster.namespaces import own_namespace
 from dra_controlplane.client import ApiClient
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.server import ControlPlane
@@ -29,11 +31,25 @@ collect_ignore = ["e2e", "workloads", "machines"]
 UNTIMED = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.register_profile("reproducible", UNTIMED, derandomize=True, max_examples=100)
 settings.register_profile("long", UNTIMED, max_examples=5_000)
-settings.load_profile(os.environ.get("DRA_HYPOTHESIS", "reproducible"))
+settings.register_profile(sampling.PROFILE, UNTIMED, derandomize=True, max_examples=100 // sampling.EVERY)
+
+# A run of only the tests on the real server does not read these folders, which hold most of the others.
+WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "kube_cel", "oracle", "soak"))
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--sample", action="store_true", help="run only a sample of the tests that are marked as sampled")
+    parser.addoption("--sample", action="store_true", help="leave out further seeds, and what repeats other tests")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    usual = sampling.PROFILE if config.getoption("sample") else "reproducible"
+    settings.load_profile(os.environ.get("DRA_HYPOTHESIS", usual))
+    # By default, looking for garbage takes a tenth of the time.
+    gc.set_threshold(20_000)
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    return (config.getoption("markexpr") == "controlplane" and collection_path in WITHOUT_SERVER) or None
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -41,20 +57,17 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if "control_plane" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.controlplane)
+        if item.get_closest_marker("controlplane") and any(map(item.path.is_relative_to, WITHOUT_SERVER)):
+            raise pytest.UsageError(f"{item.nodeid} needs the real server, but its folder is in WITHOUT_SERVER")
     if config.getoption("sample"):
-        left_out = set(beyond_the_sample(items))
+        left_out = set(sampling.beyond_the_sample(items))
         config.hook.pytest_deselected(items=list(left_out))
         items[:] = [item for item in items if item not in left_out]
 
 
-def beyond_the_sample(items: list[pytest.Item]) -> Iterator[pytest.Item]:
-    cases: Counter[str] = Counter()
-    for item in items:
-        if mark := item.get_closest_marker("sampled"):
-            test = item.nodeid.partition("[")[0]
-            if cases[test] % mark.kwargs["every"]:
-                yield item
-            cases[test] += 1
+def pytest_collection_finish() -> None:
+    """Tests and their cases stay to the end, so the garbage collector need not look at them again."""
+    gc.freeze()
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -82,10 +95,6 @@ def api(control_plane: ControlPlane) -> ApiClient:
 
 @pytest.fixture
 def namespace(api: ApiClient) -> Iterator[str]:
-    """The name of a namespace of the test's own, deleted afterwards without waiting for it."""
-    name = f"test-{uuid.uuid4().hex[:8]}"
-    api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
-    yield name
-    # There is no kubelet to end a pod that is bound, and before its pods nothing else of a namespace is deleted.
-    api.request("DELETE", f"/api/v1/namespaces/{name}/pods", {"gracePeriodSeconds": 0})
-    api.delete("v1/namespaces", name)
+    """The name of a namespace of the test's own."""
+    with own_namespace(api) as name:
+        yield name

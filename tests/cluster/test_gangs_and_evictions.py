@@ -575,6 +575,7 @@ class BinderWrite(Decisive):
         return super().fits(method, path, body) and bool(is_binders or b"extendedResourceClaimStatus" in body)
 
 
+@pytest.mark.repeats("binder/test_barrier.py::test_a_crash_or_a_passing_fault_at_any_write_ends_in_a_whole_gang")
 @pytest.mark.timeout(900)
 def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
     apart: Apart, world: World, binder: RunningOperator
@@ -625,6 +626,7 @@ def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once
     assert evictions.hits == 2
 
 
+@pytest.mark.repeats("binder/test_barrier.py::test_an_incomplete_gang_writes_no_claim_and_fails")
 def test_a_scheduler_that_is_killed_between_two_requests_binds_the_gang_later(
     apart: Apart, world: World, scheduler: RunningOperator
 ) -> None:

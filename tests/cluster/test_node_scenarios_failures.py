@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from dra_builders import manifests
 from dra_cluster.faults import Match
 from dra_cluster.mirror import PODS
@@ -32,6 +34,7 @@ def until_rest(scene: Scene, kind: str, failures: int) -> None:
     scene.world.mirror.until(failed, f"{failures} failures of {kind}")
 
 
+@pytest.mark.repeats("scheduling/nodeclaims/test_lifecycle.py::test_every_failure_in_a_row_doubles_the_pause")
 def test_a_driver_that_never_publishes_costs_one_node_for_each_rest_of_its_type(scene: Scene, proxy: Proxy) -> None:
     scene.open_pool(faults={"unpublished": "*"})
     kind = scene.machine("gpus", scene.group("gpu", 4))

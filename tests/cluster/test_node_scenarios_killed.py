@@ -65,6 +65,7 @@ def test_a_life_that_is_cut_is_gone_on_with(scene: Scene, proxy: Proxy, whole: W
     assert len(made(proxy, before)) == 2
 
 
+@pytest.mark.repeats("soak/test_fixed_seeds.py::test_the_invariants_hold_in_seeds_in_which_things_happen")
 def test_a_replica_that_takes_over_goes_on_until_nodes_that_nobody_needs_are_gone(
     scene: Scene, proxy: Proxy, whole: Whole, operators: Operators
 ) -> None:

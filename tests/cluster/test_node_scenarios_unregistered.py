@@ -2,6 +2,8 @@
 
 from datetime import UTC, datetime, timedelta
 
+import pytest
+
 from dra_cluster.faults import Match
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
@@ -29,6 +31,9 @@ def rest_until(scene: Scene, kind: str, seconds: float) -> None:
     )
 
 
+@pytest.mark.repeats(
+    "scheduling/nodeclaims/test_lifecycle.py::test_every_machine_in_a_row_that_never_registers_doubles_the_pause"
+)
 def test_a_machine_that_never_registers_costs_one_for_each_rest_of_its_type_while_others_are_tried(
     scene: Scene, proxy: Proxy
 ) -> None:

@@ -15,6 +15,7 @@ WORLDS_A_TEST = 100
 pytestmark = pytest.mark.timeout(900)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("first", range(0, 400, WORLDS_A_TEST))
 def test_kubernetes_answers_as_we_do_or_there_is_a_known_reason(kubernetes: Kubernetes, first: int) -> None:
     for seed in range(first, first + WORLDS_A_TEST):
@@ -32,6 +33,7 @@ def test_about_half_of_the_worlds_can_be_served(kubernetes: Kubernetes) -> None:
     assert 0.35 < sum(answer.is_allocated for answer in answers) / len(answers) < 0.65
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("first", range(1_000, 1_200, WORLDS_A_TEST))
 def test_our_answer_does_not_depend_on_the_order_in_which_objects_come(first: int) -> None:
     for seed in range(first, first + WORLDS_A_TEST):

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from dra_cases import cases
 from dra_cases.command import dra
+from dra_cases.sampling import sample_size
 
 ODDITIES: list[Any] = [
     None,
@@ -53,7 +54,7 @@ def mutilated(draw: st.DrawFn) -> list[Any]:
     return objects
 
 
-@settings(max_examples=300)
+@settings(max_examples=sample_size(300))
 @given(mutilated())
 def test_whatever_is_wrong_is_said_in_whole_lines(objects: list[Any]) -> None:
     text = "\n".join(map(json.dumps, objects))

@@ -19,6 +19,7 @@ def soak(*words: object) -> subprocess.CompletedProcess:
     return subprocess.run([*COMMAND, *map(str, words)], env=ENVIRONMENT, capture_output=True, text=True, check=False)
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("first", [0, 5])
 def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None:
     done = soak("--first", first, "--seeds", 5)

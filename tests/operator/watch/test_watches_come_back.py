@@ -93,6 +93,9 @@ def test_a_version_that_is_too_old(operator: RunningOperator, network: Proxy, pl
     assert_comes_back(place)
 
 
+@pytest.mark.repeats(
+    "operator/watch/test_session.py::test_a_watch_that_is_refused_as_too_old_ends_as_one_whose_version_is"
+)
 def test_watches_that_are_refused_as_too_old(operator: RunningOperator, network: Proxy, place: World) -> None:
     refused = network.disturb(Match(method="GET", path="watch=true"), answer(410), times=0)
     assert network.end_watches() >= 7
@@ -135,6 +138,9 @@ def test_lists_that_fail_after_watches_were_refused(operator: RunningOperator, n
     assert_comes_back(place)
 
 
+@pytest.mark.repeats(
+    "operator/watch/test_audit.py::test_a_quiet_kind_whose_lists_fail_is_reported_soon_and_until_they_work"
+)
 def test_lists_that_fail_while_watches_are_mute(replicas: Operators, network: Proxy, place: World) -> None:
     operator = run_impatient(replicas, "blind", "scheduler,binder", 5)
     mute = network.disturb(Match(method="GET", path="watch=true"), accept_and_mute(), times=0)

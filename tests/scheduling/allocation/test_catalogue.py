@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import LABELS, Json, claim_of, classes_of, held_claims, ledger_of, slice_of, taint
+from dra_cases.case_files import load_yaml
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Impossible
 from dra_scheduling.allocation.allocation_results import with_share_ids
 from dra_scheduling.allocation.allocator import allocate
@@ -22,7 +22,7 @@ FOLDER = Path(__file__).with_name("catalogue")
 CASES: dict[str, Json] = {
     f"{path.stem}: {case['name']}": case
     for path in sorted(FOLDER.glob("*.yaml"))
-    for case in yaml.safe_load(path.read_text())
+    for case in load_yaml(path.read_text())
 }
 
 

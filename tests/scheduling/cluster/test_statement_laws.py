@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from dra_builders.values import allocated, claim, device, driver_class, pod, pool, request
 from dra_builders.values import resource_slice as slice_of
 from dra_cases.fleet import NIC, Fleet, device_class, share_of, shared_device
+from dra_cases.sampling import sample_size
 from dra_cases.trials import LEDGER, Operation, answers_of, carry_out, operations, state_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
@@ -67,7 +68,7 @@ def cluster_of() -> Cluster:
     return cluster
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=sample_size(150), deadline=None)
 @given(operations)
 def test_leaving_a_statement_undoes_everything_it_did(done: list[Operation]) -> None:
     cluster, untouched = cluster_of(), cluster_of()
@@ -82,7 +83,7 @@ def test_leaving_a_statement_undoes_everything_it_did(done: list[Operation]) -> 
     assert not cluster.journal.is_open
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(operations, operations)
 def test_a_rollback_returns_to_its_checkpoint_and_can_do_so_again(kept: list[Operation], done: list[Operation]) -> None:
     cluster = cluster_of()
@@ -98,7 +99,7 @@ def test_a_rollback_returns_to_its_checkpoint_and_can_do_so_again(kept: list[Ope
             assert answers_of(cluster) == answers
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 3), st.booleans()), max_size=6), st.randoms())
 def test_evictions_taken_back_in_any_order_leave_nothing_behind(done: list[tuple[int, bool]], random: Random) -> None:
     cluster = cluster_of()

@@ -4,6 +4,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dra_cases.random_clusters import living_cluster
+from dra_cases.sampling import sample_size
 from dra_cases.trials import (
     OPERATIONS,
     Operation,
@@ -35,7 +36,7 @@ def seen_of(cluster: Cluster) -> tuple[object, ...]:
     return state_of(cluster), orders_of(cluster), answers_of(cluster), plan(cluster, cluster.pending())
 
 
-@settings(max_examples=120, deadline=None)
+@settings(max_examples=sample_size(120), deadline=None)
 @given(seeds, operations, st.integers(1, 13))
 def test_a_statement_that_is_left_leaves_the_cluster_as_a_fresh_one(
     seed: int, done: list[Operation], pace: int
@@ -56,7 +57,7 @@ def test_a_statement_that_is_left_leaves_the_cluster_as_a_fresh_one(
     assert events_of_emptying(cluster) == events_of_emptying(living_cluster(seed))
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(seeds, operations, operations)
 def test_a_rollback_leaves_what_was_done_before_its_checkpoint(
     seed: int, kept: list[Operation], done: list[Operation]
@@ -76,7 +77,7 @@ def test_a_rollback_leaves_what_was_done_before_its_checkpoint(
     assert seen_of(cluster) == seen_of(living_cluster(seed))
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=sample_size(40), deadline=None)
 @given(seeds, operations, operations)
 def test_what_was_committed_outlasts_later_trials(seed: int, kept: list[Operation], done: list[Operation]) -> None:
     cluster, untouched = living_cluster(seed), living_cluster(seed)

@@ -4,6 +4,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dra_cases.fleet import NOW, Fleet
+from dra_cases.sampling import sample_size
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.disruption import Decision, DisruptionView, WhatIfOptions, next_decision, simulate_without
 from dra_scheduling.disruption.prices import Prices
@@ -99,7 +100,7 @@ def state_of(cluster: Cluster) -> tuple[object, ...]:
     )
 
 
-@settings(max_examples=40)
+@settings(max_examples=sample_size(40))
 @given(fleets)
 def test_decisions_come_to_an_end_and_each_makes_the_nodes_cheaper(nodes: Written) -> None:
     fleet = fleet_of([(kind, [(gpus, cpu, False) for gpus, cpu, _ in content]) for kind, content in nodes])

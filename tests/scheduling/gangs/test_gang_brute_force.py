@@ -12,10 +12,11 @@ from typing import NamedTuple
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import cluster_of, objects
+from dra_cases.sampling import sample_size
 from dra_scheduling.cycle.allocate import allocate_job, by_steps
 from dra_scheduling.state.assignments import Assignment, OutOfBudget
 
-WORLDS = int(os.environ.get("DRA_GANG_WORLDS", "200"))
+WORLDS = int(os.environ.get("DRA_GANG_WORLDS") or sample_size(200))
 CARD = 3
 
 

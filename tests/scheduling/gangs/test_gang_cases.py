@@ -8,10 +8,10 @@ taken on each node of `busy` by a lone pod, and of `running` by a member. Expect
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import SERVED_BY, members, racks
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.invariants import checked_cycle
 from dra_scheduling.cycle.allocate import schedule
@@ -20,7 +20,7 @@ from dra_scheduling.wire import KubernetesObject
 
 QUEUES = {"quotas": {"top": -1, "default-queue": {"parent": "top"}}}
 FILES = [Path(__file__).with_name(name) for name in ("catalogue.yaml", "search.yaml")]
-CASES = {name: case for file in FILES for name, case in yaml.safe_load(file.read_text()).items()}
+CASES = {name: case for file in FILES for name, case in load_yaml(file.read_text()).items()}
 
 
 def objects_for(case: Json, served_by: str) -> list[KubernetesObject]:

@@ -2,13 +2,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_scheduling.instancetypes import Expanded, InstanceTypeFault, expand
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.wire import read_as
 
-CASES = yaml.safe_load((Path(__file__).parent / "faulty.yaml").read_text())
+CASES = load_yaml((Path(__file__).parent / "faulty.yaml").read_text())
 SOUND: dict[str, Any] = {
     "offerings": [{"zone": "a", "price": 1}, {"zone": "b", "price": 1}],
     "capacity": {"cpu": 4, "memory": "16Gi"},

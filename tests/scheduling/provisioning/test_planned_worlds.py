@@ -6,9 +6,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.turns import Play, Turn, steps_of, unlike
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import PlanOptions
@@ -21,7 +21,7 @@ DEFAULTS: Json = {"pools": {"default": {}}}
 
 def cases() -> Iterator[Any]:
     for path in sorted(FOLDER.glob("*.yaml")):
-        for case in yaml.safe_load(path.read_text()):
+        for case in load_yaml(path.read_text()):
             yield pytest.param({**DEFAULTS, **case}, id=f"{path.stem}: {case['name']}")
 
 

@@ -8,6 +8,7 @@ from hypothesis import strategies as st
 
 from dra_builders.shorthand import Json
 from dra_cases.planoracle import PLUGGED, can_be_served, flaws, zones_of
+from dra_cases.sampling import sample_size
 from dra_cases.turns import Play, Turn, told
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -116,19 +117,19 @@ def planned(world: Json, order: random.Random | None = None) -> Turn:
     return play.turn()
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=sample_size(150), deadline=None)
 @given(worlds())
 def test_every_type_of_every_node_claim_can_serve_all_of_its_pods(world: Json) -> None:
     assert list(flaws(world, planned(world).makes)) == []
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(worlds().map(wanting_choice))
 def test_as_many_types_are_left_as_the_pool_wants(world: Json) -> None:
     assert list(flaws(world, planned(world).makes)) == []
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=sample_size(150), deadline=None)
 @given(world=worlds(most=3), late=named("late", pods, 1, 3), launches=st.booleans())
 def test_what_is_written_can_serve_those_who_join_it_whatever_it_becomes(
     world: Json, late: Json, *, launches: bool
@@ -157,7 +158,7 @@ def as_launched(claim: NodeClaim) -> Json:
     return made
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(worlds())
 def test_every_pod_has_a_node_claim_or_is_told_why_not(world: Json) -> None:
     turn = planned(world)
@@ -167,25 +168,25 @@ def test_every_pod_has_a_node_claim_or_is_told_why_not(world: Json) -> None:
     assert all(turn.refuses.values())
 
 
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=sample_size(200), deadline=None)
 @given(worlds(most=1))
 def test_a_pod_is_refused_exactly_if_no_type_alone_could_serve_it(world: Json) -> None:
     assert bool(planned(world).makes) == can_be_served(world, "p0")
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(greedy_worlds())
 def test_every_type_of_every_node_claim_has_devices_for_its_daemons_besides_those_of_its_pods(world: Json) -> None:
     assert list(flaws(world, planned(world).makes)) == []
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=sample_size(100), deadline=None)
 @given(greedy_worlds(most=1))
 def test_daemons_keep_a_pod_only_from_types_that_cannot_serve_them_besides_it(world: Json) -> None:
     assert bool(planned(world).makes) == can_be_served(world, "p0")
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(worlds())
 def test_planning_twice_makes_nothing_more(world: Json) -> None:
     play = Play()
@@ -196,7 +197,7 @@ def test_planning_twice_makes_nothing_more(world: Json) -> None:
     assert set(again.refuses) == set(first.refuses)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(worlds(), st.integers(0, 99))
 def test_the_order_of_the_input_does_not_matter(world: Json, seed: int) -> None:
     shuffled: dict[str, Any] = {
@@ -207,7 +208,7 @@ def test_the_order_of_the_input_does_not_matter(world: Json, seed: int) -> None:
     assert planned(shuffled, random.Random(seed)).planned == planned(world).planned
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=sample_size(60), deadline=None)
 @given(worlds(most=1), st.integers(2, 4))
 def test_pods_of_one_shape_never_need_more_node_claims_than_one_each(world: Json, count: int) -> None:
     shape = world["pods"]["p0"]

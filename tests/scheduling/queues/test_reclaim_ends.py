@@ -4,10 +4,11 @@ import os
 from random import Random
 
 from dra_builders.queue_lines import line_world
+from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import ReplacingWorld
 from dra_scheduling.model.pods import Pod
 
-WORLDS = int(os.environ.get("DRA_QUEUE_WORLDS", "80"))
+WORLDS = int(os.environ.get("DRA_QUEUE_WORLDS") or sample_size(80))
 
 
 def random_line(dice: Random) -> str:

@@ -5,9 +5,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.planning import Plan, given, needs_of
 from dra_scheduling.basics.reasons import fold
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, Denied
@@ -17,7 +17,7 @@ FOLDER = Path(__file__).parent
 
 def cases() -> Iterator[Any]:
     for path in sorted(FOLDER.glob("*.yaml")):
-        for case in yaml.safe_load(path.read_text()):
+        for case in load_yaml(path.read_text()):
             yield pytest.param(case, id=f"{path.stem}: {case['name']}")
 
 

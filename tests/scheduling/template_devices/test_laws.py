@@ -14,6 +14,7 @@ from msgspec import Struct
 from dra_builders.shorthand import Json
 from dra_cases.planning import Plan
 from dra_cases.planning import given as devices_of
+from dra_cases.sampling import sample_size
 from dra_scheduling.allocation.allocation_outcomes import Allocated
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
@@ -147,7 +148,7 @@ def worlds(draw: st.DrawFn) -> World:
 
 
 @given(worlds())
-@settings(max_examples=400)
+@settings(max_examples=sample_size(400))
 def test_as_many_types_are_served_as_any_one_zone_allows(world: World) -> None:
     answer = Plan(case_of(world)).ask("nc", ["c"])
 
@@ -157,7 +158,7 @@ def test_as_many_types_are_served_as_any_one_zone_allows(world: World) -> None:
 
 
 @given(worlds())
-@settings(max_examples=400)
+@settings(max_examples=sample_size(400))
 def test_what_is_given_is_there_in_every_zone_that_the_result_allows(world: World) -> None:
     answer = Plan(case_of(world)).ask("nc", ["c"])
     if isinstance(answer, Denied):

@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from dra_builders.shorthand import Json
 from dra_cases.planning import Plan
+from dra_cases.sampling import sample_size
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.template_devices import Allotment, CandidateAnswer, DeviceUse
 
@@ -94,7 +95,7 @@ def ends(holdings: Holdings) -> Iterator[list[tuple[str, DeviceUse]]]:
 
 
 @given(plans())
-@settings(max_examples=300)
+@settings(max_examples=sample_size(300))
 def test_every_end_of_a_plan_is_possible(world: tuple[Plan, list[tuple[str, str]], int]) -> None:
     plan, asks, total = world
     taken = [device for held in plan.ledger.held.values() for device in held.devices]

@@ -10,13 +10,14 @@ import pytest
 import yaml
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.wire import read
 
 FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
-CASES = [case for file in FILES for case in yaml.safe_load(file.read_text())]
+CASES = [case for file in FILES for case in load_yaml(file.read_text())]
 
 
 @pytest.mark.parametrize("direction", [1, -1], ids=["", "reversed"])

@@ -6,10 +6,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
+from dra_cases.case_files import load_yaml
 from dra_cases.command import dra
 from dra_cases.turns import told
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -29,7 +29,7 @@ OF_ANOTHER_TIME = {
 
 def worlds() -> Iterator[Any]:
     for path in sorted(WORLDS.glob("*.yaml")):
-        for case in yaml.safe_load(path.read_text()):
+        for case in load_yaml(path.read_text()):
             if case["name"] not in OF_ANOTHER_TIME:
                 yield pytest.param({"pools": {"default": {}}, **case}, id=f"{path.stem}: {case['name']}")
 
