@@ -5,6 +5,7 @@ A finding only says where to look. Every place is asked of the rules again, so a
 
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
+from operator import gt
 from typing import Any, cast
 
 from dra_scheduling.allocation.search_budget import SearchBudget
@@ -21,7 +22,8 @@ from dra_scheduling.model.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
-from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.bounds import DemandRooms, RoomBound
+from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE, Unit, cost_of, occupants_of
@@ -68,7 +70,7 @@ def as_refusals(outcomes: Iterable[Outcome]) -> tuple[FoundRefusal, ...]:
     )
 
 
-def as_victims(cluster: Cluster, result: SearchResult) -> FoundVictims:
+def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult) -> FoundVictims:
     """Return the result of a search for victims as a finding."""
     if (found := result.victims) is None:
         retry_at = result.retry_at if result.retry_at < inf else None
@@ -79,13 +81,15 @@ def as_victims(cluster: Cluster, result: SearchResult) -> FoundVictims:
             steps=result.steps,
             is_delayed=result.is_delayed,
         )
+    occupants.refresh()
     return FoundVictims(
         places=as_places(found.assignments),
         reason=found.reason,
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         spared=dict(found.spared),
-        pods_on={one.node: _pods_on(cluster, one.node) for one in found.assignments},
+        pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
+        room=_room(occupants, preemptor, [one.node for one in found.assignments], found.pods),
         steps=result.steps,
     )
 
@@ -136,11 +140,10 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     occupants.refresh(now)
     units = list(_units(occupants, found))
     pods = occupants_of(units)
-    if any(unit.tier == FREE and not one.is_leaving for unit in units for one in unit.occupants):
+    if _has_changed(units, found):
         return None
-    places = {place for unit in found.units for place in zip(unit.uids, unit.nodes, strict=True)}
-    if any((one.uid, one.node) not in places for one in pods):
-        # A nominee has been placed elsewhere.
+    if any(map(gt, _room(occupants, preemptor, [one.node for one in found.places], pods), found.room)):
+        # A member may fit elsewhere by now, without its victims.
         return None
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
     moves: dict[str, Assignment] = {}
@@ -192,11 +195,36 @@ def _pods_on(cluster: Cluster, node: str) -> str:
     return digest_of(sorted(cluster.placements.charges_on(node)))
 
 
+def _room(
+    occupants: Occupants, preemptor: Preemptor, places: Sequence[str], victims: Iterable[Occupant]
+) -> tuple[int, ...]:
+    """Return `FoundVictims.room`. A single pod needs none: if it fits elsewhere, its search for a place says so."""
+    if not places[1:]:
+        return ()
+    nodes = next((one for one in preemptor.domains or () if places[0] in one), ())
+    gone = {one.uid for one in victims}
+    pods = [one for node in nodes for one in occupants.on[node] if one.is_leaving or one.uid in gone]
+    bounds = [RoomBound(DemandRooms(occupants, demand), nodes) for demand in preemptor.demands]
+    for bound in bounds:
+        bound.release(pods)
+    return tuple(bound.slots for bound in bounds)
+
+
 def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
     """Yield the units without the pods that are gone."""
     for unit in found.units:
         if members := tuple(filter(None, map(occupants.by_uid.get, unit.uids))):
             yield Unit(members, unit.tier, unit.is_surplus)
+
+
+def _has_changed(units: Sequence[Unit], found: FoundVictims) -> bool:
+    """Whether a pod that was leaving stays, or a nominee has been placed elsewhere."""
+    places = {place for unit in found.units for place in zip(unit.uids, unit.nodes, strict=True)}
+    return any(
+        (unit.tier == FREE and not one.is_leaving) or (one.uid, one.node) not in places
+        for unit in units
+        for one in unit.occupants
+    )
 
 
 def _can_spare_any(trials: Trials, units: Sequence[Unit], assignments: Sequence[Assignment], changed: set[str]) -> bool:

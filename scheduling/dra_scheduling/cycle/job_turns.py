@@ -36,6 +36,7 @@ from dra_scheduling.cycle.queue import RETRY_INTERVAL
 from dra_scheduling.cycle.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.reserve import Reservations
+from dra_scheduling.cycle.search_findings import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.turn_search import TurnSearch, current_finding, search_in_full, would_overtake
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
@@ -45,7 +46,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import keeper_of, plan_in_steps
 from dra_scheduling.provisioning.expected_devices import ExpectedDevices
 from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
-from dra_scheduling.victims.actions import SearchResult, find_victims
+from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.preemptor import next_step, refused_among
 from dra_scheduling.victims.settings import Prefer
 
@@ -297,7 +298,7 @@ class JobTurns:
         rounds = 1 if entry is None or pods[1:] else min(1 + entry.overruns, MOST_ROUNDS)
         budget = SearchBudget(steps=POD_STEPS * rounds, is_late=self._deadlines.start(SECONDS_PER_POD * rounds))
 
-        def victims_for(refused: Sequence[Refused]) -> SearchResult | None:
+        def victims_for(refused: Sequence[Refused]) -> FoundVictims | None:
             may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
             return self._preemption.look_ahead(refused, now, budget.is_late) if may_search else None
 

@@ -12,9 +12,11 @@ from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import RELEASED
 from dra_scheduling.cycle.decided_evictions import DecidedEvictions, DecidedState
+from dra_scheduling.cycle.finding_checks import as_victims
 from dra_scheduling.cycle.messages import is_tied_to_plan
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.promised_jobs import SHOWN_VICTIMS, PromisedJobs
+from dra_scheduling.cycle.search_findings import FoundVictims
 from dra_scheduling.cycle.search_pauses import PausedSearch, SearchPauses
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
@@ -125,14 +127,13 @@ class Preemption(LoopPart):
         told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
         return _as_delayed(told) if result.is_delayed else told, result.steps
 
-    def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> SearchResult | None:
+    def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
         """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None or self.pauses.is_paused(preemptor, now):
             return None
-        return find_victims(
-            self.occupants, preemptor, self.settings, now, self.pauses.next_turn(preemptor, now), is_late
-        )
+        occupants, turn = self.occupants, self.pauses.next_turn(preemptor, now)
+        return as_victims(occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, turn, is_late))
 
     def checked(
         self,

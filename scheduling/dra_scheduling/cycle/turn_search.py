@@ -19,7 +19,6 @@ from dra_scheduling.cycle.background_searches import PLAN, BackgroundSearches, L
 from dra_scheduling.cycle.finding_checks import (
     as_places,
     as_refusals,
-    as_victims,
     checked_places,
     checked_victims,
     job_basis,
@@ -28,7 +27,7 @@ from dra_scheduling.cycle.finding_checks import (
 )
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.queue import FREES_ROOM, SchedulingQueue
-from dra_scheduling.cycle.search_findings import SearchFinding
+from dra_scheduling.cycle.search_findings import FoundVictims, SearchFinding
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.system_pods import is_system_pod
@@ -50,6 +49,8 @@ class TurnSearch(PlaceSearch):
     def __init__(self, is_long: IsLate, finding: SearchFinding | None = None) -> None:
         self._ask, self._finding = is_long, finding
         self._was_long = False
+        self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
+        """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
         self.has_used_finding = False
 
     def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
@@ -103,7 +104,7 @@ class TurnSearch(PlaceSearch):
         return result
 
     def _short(self, budget: SearchBudget) -> SearchBudget:
-        return SearchBudget(steps=budget.steps, each=budget.each, is_late=self._is_long)
+        return budget if self._is_thorough else replace(budget, is_late=self._is_long)
 
     def _is_long(self) -> bool:
         self._was_long = self._was_long or self._ask()
@@ -126,14 +127,13 @@ def search_in_full(
     pods: Sequence[Pod],
     budget: SearchBudget,
     hints: HintsOf,
-    victims_for: Callable[[Sequence[Refused]], SearchResult | None],
+    victims_for: Callable[[Sequence[Refused]], FoundVictims | None],
 ) -> SearchFinding:
     """Return the job's free places, else its victims if it may search for any. The cluster stays as it is."""
     with cluster.statement():
         outcomes, _ = allocate_job(cluster, pods, budget, hints)
     places, refused = as_places(outcomes), refused_among(cluster, outcomes)
-    result = victims_for(refused) if refused and not places else None
-    victims = None if result is None else as_victims(cluster, result)
+    victims = victims_for(refused) if refused and not places else None
     found = SearchFinding(basis="", places=places, refusals=as_refusals(outcomes), victims=victims)
     return replace(found, basis=job_basis(cluster, pods, hints, places_in(found)))
 
@@ -146,18 +146,15 @@ def current_finding(
         return None
     if found.basis != job_basis(cluster, pods, hints, places_in(found)):
         return None
-    return (
-        replace(found, refusals=()) if own.missed & MAY_FIT_NOW and _refusal_harms(cluster, own, found, pods) else found
-    )
+    return replace(found, refusals=()) if _refusal_harms(cluster, own.missed, found, pods) else found
 
 
-def _refusal_harms(cluster: Cluster, own: LongSearch, found: SearchFinding, pods: Sequence[Pod]) -> bool:
-    """Whether an outdated refusal would evict, or end a promise whose victims are gone."""
+def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: SearchFinding, pods: Sequence[Pod]) -> bool:
+    """Whether a refusal that may be outdated would evict, or end a promise whose victims are gone."""
     at = cluster.placements
     if held := [one for pod in pods if (one := at.promise_of(pod.metadata.uid)) is not None]:
-        return not any(map(at.awaits_victims, held))
-    # Where pods end all the time, a third search would miss as much as the second, even in the loop.
-    return not own.stale and bool(places_in(found))
+        return bool(missed & MAY_FIT_NOW) and not any(map(at.awaits_victims, held))
+    return bool(places_in(found)) and any(missed & (one.wake | MAY_FIT_NOW) for one in found.refusals)
 
 
 def would_overtake(

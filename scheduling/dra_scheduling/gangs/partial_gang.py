@@ -42,8 +42,10 @@ class PartialGang:
         """How many members were placed when the search met the `obstacle`."""
         self.refused: tuple[Pod, Refusal] | None = None
         """The first member that was refused whatever the node, for example by the limit of its queue."""
-        self.has_varying_charges = not all(cluster.charges.is_exact(kind.pods[0]) for kind in step.kinds)
-        """Whether what a member is charged depends on where it goes."""
+        # Reading a charge derives those of all pods that the trial has touched, such as thousands of victims.
+        limited = filter(cluster.limits.has_ceiling, (kind.pods[0] for kind in step.kinds))
+        self.has_varying_charges = not all(map(cluster.charges.is_exact, limited))
+        """Whether what a member is charged against a limit or quota depends on where it goes."""
         self.has_better_devices = False
         """Whether a member was given the first devices although it prefers others."""
         self._views: dict[MemberKind, MemberView] = {}

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from itertools import chain, repeat
 
 import pytest
+from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
@@ -320,6 +321,44 @@ def test_nobody_is_evicted_for_a_gang_that_fits_elsewhere_by_now() -> None:
     finish_all(world)
 
     assert (len(world.gang()), world.victims) == (8, [])
+
+
+def test_nobody_is_evicted_if_room_is_freed_during_the_second_search() -> None:
+    world = two_full_racks()
+    member = world.objects[Pod, "a-00"]
+    world.put(replace(member, metadata=replace(member.metadata, labels={**member.metadata.labels, "edited": "yes"})))
+    world.finish()
+    (chosen,) = world.searches.started[0][1].victims.units[0].uids
+    world.remove(Pod, *{"v1", "v5"} - {chosen})
+    world.finish_evictions()
+
+    finish_all(world)
+
+    assert (len(world.gang()), world.victims) == (8, [])
+
+
+def test_nobody_is_evicted_for_a_limit_that_was_raised_meanwhile() -> None:
+    pods = {"old": {"gpus": 1, "runs": "n", "queue": "own"}, "new": {"gpus": 1, "queue": "own", "priority": 10}}
+    world = searching({"nodes": {"n": {"gpus": 2}}, "quotas": {"own": {"limit": 1}}, "pods": pods}, readings=0)
+    assert world.searches.started[0][1].victims.units
+    world.put(*objects({"quotas": {"own": {"limit": 2}}}))
+
+    finish_all(world)
+
+    assert (list(world.placed), world.victims) == (["new"], [])
+
+
+def test_fewer_victims_go_if_another_node_has_room_for_a_member_by_now() -> None:
+    pods = {f"v{node}": {"gpus": 1, "runs": f"n{node}", "by": "plugin"} for node in range(3)}
+    said = racks("1:r0 1:r0 1:r0", served_by="plugin") | {"priorities": {"own": 10}}
+    said["groups"] = {"g": {"min": 2, "spec": {"priorityClassName": "own"}}}
+    said["pods"] = pods | {"a": {"count": 2, "gpus": 1, "by": "plugin", "group": "g", "priority": 10}}
+    world = searching(said, readings=0)
+    world.remove(Pod, *pods.keys() - {unit.uids[0] for unit in world.searches.started[0][1].victims.units})
+
+    finish_all(world)
+
+    assert len(world.victims) == 1
 
 
 def test_a_gang_keeps_its_promise_if_its_victims_go_during_a_search() -> None:
