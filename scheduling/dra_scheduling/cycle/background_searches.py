@@ -6,12 +6,14 @@ started again on a snapshot, while the loop goes on. There is one such search at
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from copy import copy
+from itertools import islice
 from typing import Protocol
 
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.part import LoopPart
@@ -27,6 +29,10 @@ PLAN = "plan"
 MOST_ATTEMPTS = 2
 """After so many stale findings the loop searches by itself, so that every search ends."""
 MOST_REMEMBERED = 1_000
+LINE_PART = 0.25
+"""Of the patience, for a gang while other searches are long: hard gangs come in numbers."""
+TWINS = 3
+"""So many equal gangs in a row were not slow because of cold caches alone."""
 
 
 class TooLongError(Exception):
@@ -69,6 +75,11 @@ class LongSearch(msgspec.Struct, kw_only=True):
     """How many of its findings were of no use."""
     missed: ClusterEvent = ClusterEvent.NOTHING
     """What has changed since its snapshot."""
+
+    @property
+    def is_last(self) -> bool:
+        """Whether the loop searches by itself if this finding is of no use either."""
+        return self.stale + 1 >= MOST_ATTEMPTS
 
 
 class BackgroundState(Value, frozen=True, kw_only=True):
@@ -165,6 +176,18 @@ class BackgroundSearches(LoopPart):
         own = self.by_key.get(key)
         return own is not None and not own.has_ended and self._is_taken()
 
+    def part_for(self, key: str, pods: Sequence[Pod]) -> float:
+        """Return the part of the patience that a turn of these pods gets."""
+        return LINE_PART if pods[1:] and self.by_key and key not in self.by_key else 1.0
+
+    def has_twins(self, pods: Sequence[Pod]) -> bool:
+        """Whether the last searches in line are for gangs like this one, so that its victims would take long, too."""
+        if len(self.by_key) < TWINS or not pods[1:]:
+            return False
+        last = (self._queue.pods_of(one.uids) for one in islice(reversed(self.by_key.values()), TWINS))
+        shape = self._shape(pods)
+        return all(len(others) == len(pods) and self._shape(others) == shape for others in last)
+
     def put_off(self, key: str, pods: Sequence[Pod], search: Callable[[], SearchFinding]) -> None:
         """Let the search go on in the background, at once unless another job's does."""
         before, cluster = self.by_key.get(key), self._cluster
@@ -207,6 +230,10 @@ class BackgroundSearches(LoopPart):
                 del self._in_vain[next(iter(self._in_vain))]
         behind, self._behind = self._behind, {}
         self._queue.resume(behind)
+
+    def _shape(self, pods: Sequence[Pod]) -> tuple[str, int, object]:
+        job = self._cluster.jobs.job_of(pods[0])
+        return job.queue, job.priority, present_class(self._cluster, pods[-1])
 
     def _is_ready(self, one: LongSearch) -> bool:
         return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)

@@ -10,14 +10,14 @@ from typing import cast
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.deadline import never
+from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.allocate_gang import TO_THE_END
-from dra_scheduling.cycle.background_searches import MOST_ATTEMPTS, PLAN, BackgroundSearches, TooLongError, search_key
+from dra_scheduling.cycle.background_searches import PLAN, BackgroundSearches, TooLongError, search_key
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.equal_jobs import EqualJobs
 from dra_scheduling.cycle.forced_deletions import CooldownHolds
@@ -53,8 +53,6 @@ from dra_scheduling.victims.settings import Prefer
 LEAST_STEPS = 25
 """What a pod costs at least, in search steps."""
 MOST_ROUNDS = 10
-LINE_PART = 0.25
-"""Of the patience, for a gang while other searches are long: hard gangs come in numbers."""
 CALL_PART = 0.4
 """After this part of the patience, a call of `decide` begins no further turn."""
 
@@ -83,7 +81,6 @@ class JobTurns:
         self._equal = EqualJobs(cluster, pods.queue, preemption, has_plans=provisioner is not None)
         self.refused: dict[str, Unschedulable] = {}
         """By pod UID, the refusals since the last change of the cluster."""
-        self._may_put_off = True
         self._lent = NOTHING_LENT
         """By pod UID, the held places of the job that has its turn."""
         self._preemption, self._promises = preemption, preemption.promises
@@ -200,7 +197,6 @@ class JobTurns:
     def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_put_off: bool = True) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
         self._reservations.before_turn(pod, now)
-        self._may_put_off = may_put_off
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
@@ -208,10 +204,10 @@ class JobTurns:
             pods = (pod, *others)
             if self.cluster.holds:
                 with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
-                    found, steps = self._in_time(pods, budget, now)
+                    found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
             else:
                 self._lent = NOTHING_LENT
-                found, steps = self._in_time(pods, budget, now)
+                found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
             self._equal.after_turn(pod, found, now)
         except TooLongError:
             self._pods.queue.suspend([one for one in pods if may_put_off and one.metadata.uid not in outcomes], now)
@@ -246,36 +242,46 @@ class JobTurns:
         has_place = self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
         return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
-    def _in_time(self, pods: Sequence[Pod], budget: SearchBudget, now: float) -> tuple[Sequence[Outcome], int]:
+    def _in_time(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_put_off: bool
+    ) -> tuple[Sequence[Outcome], int]:
         """Return what `_decide` does. Raises `TooLongError` if the job is to wait for a search in the background."""
         searches, cluster = self._searches, self.cluster
         if searches.patience is None:
             return self._decide(pods, budget, now, None)
         own = searches.by_key.get(key := search_key(cluster, pods))
-        is_in_line = own is None and bool(pods[1:] and searches.by_key)
-        is_long = self._deadlines.start(searches.patience * (LINE_PART if is_in_line else 1))
+        is_long = self._deadlines.start(searches.patience * searches.part_for(key, pods))
         if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
             searches.keep_behind(pods if own is None else ())
             raise TooLongError
-        if own is not None and (not own.has_ended or not self._may_put_off):
-            if self._may_put_off:
-                self._put_off(key, pods, now)
-            raise TooLongError
-        search = TurnSearch(is_long, current_finding(cluster, own, self._tried(pods), self._hints))
+        try:
+            if own is None:
+                return self._decide(pods, budget, now, TurnSearch(is_long, is_hard=searches.has_twins(pods)))
+            if own.has_ended and may_put_off:
+                return self._take_over(key, pods, budget, now, is_long)
+        except TooLongError:
+            pass
+        if may_put_off:
+            self._put_off(key, pods, now)
+        raise TooLongError
+
+    def _take_over(
+        self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return what `_decide` does for a job whose search in the background has ended."""
+        own = self._searches.by_key[key]
+        search = TurnSearch(is_long, current_finding(self.cluster, own, self._tried(pods), self._hints))
         try:
             found, steps = self._decide(pods, budget, now, search)
+            missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
         except TooLongError:
-            if own is None or own.stale + 1 < MOST_ATTEMPTS:
-                if self._may_put_off:
-                    self._put_off(key, pods, now)
+            if not own.is_last:
                 raise
-            search = TurnSearch(never)
-            found, steps = self._decide(pods, budget, now, None)
-        if own is not None:
-            refused = [one for one in found if isinstance(one, Refused)]
-            searches.end(key, is_in_vain=bool(refused))
-            if search.has_used_finding and any(one.wake & own.missed for one in refused):
-                self._promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
+            (found, steps), missed = self._decide(pods, budget, now, None), ClusterEvent.NOTHING
+        refused = [one for one in found if isinstance(one, Refused)]
+        self._searches.end(key, is_in_vain=bool(refused))
+        if any(one.wake & missed for one in refused):
+            self._promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
         return found, steps
 
     def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:

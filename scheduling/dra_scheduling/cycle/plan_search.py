@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.background_searches import MOST_ATTEMPTS, PLAN, BackgroundSearches, TooLongError
+from dra_scheduling.cycle.background_searches import PLAN, BackgroundSearches, TooLongError
 from dra_scheduling.cycle.finding_checks import pods_basis
 from dra_scheduling.cycle.search_findings import SearchFinding
 from dra_scheduling.model.pods import Pod
@@ -28,7 +28,7 @@ def find_plan(
     own = searches.by_key.get(PLAN)
     if own is not None and own.finding is not None and (plan := _checked(cluster, pods, own.finding)) is not None:
         return plan
-    if own is not None and own.stale + 1 >= MOST_ATTEMPTS:
+    if own is not None and own.is_last:
         return (yield from plan_in_steps(cluster, pods, options))
     was_long = False
 

@@ -46,8 +46,9 @@ MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
 class TurnSearch(PlaceSearch):
     """Raises `TooLongError` unless a search ends before it `is_long`, or the job's `finding` still holds."""
 
-    def __init__(self, is_long: IsLate, finding: SearchFinding | None = None) -> None:
-        self._ask, self._finding = is_long, finding
+    def __init__(self, is_long: IsLate, finding: SearchFinding | None = None, *, is_hard: bool = False) -> None:
+        """For a job that `is_hard`, no search for victims is begun."""
+        self._ask, self._finding, self._is_hard = is_long, finding, is_hard
         self._was_long = False
         self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
         """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
@@ -97,6 +98,7 @@ class TurnSearch(PlaceSearch):
         if known is not None and (result := checked_victims(occupants, preemptor, known, now)) is not None:
             self.has_used_finding = True
             return result
+        self._was_long |= self._is_hard
         self._check()
         result = find_victims(occupants, preemptor, settings, now, replace(turn, check=self._check), self._is_long)
         if self._was_long:

@@ -244,6 +244,21 @@ def test_victims_that_were_found_in_the_background_are_evicted() -> None:
     assert (sorted(world.victims), len(found)) == (sorted(found), 4)
 
 
+def test_only_gangs_like_those_in_line_skip_the_short_search_for_victims() -> None:
+    said = with_gangs(full(10), 4, 2)
+    said["groups"]["odd"] = {"min": 2, "queue": "own"}
+    gangs = [{name: one for name, one in said["pods"].items() if one.get("group") == f"g{at:02}"} for at in range(4)]
+    running = {name: one for name, one in said["pods"].items() if "runs" in one}
+    world = searching(said | {"pods": running | gangs[0] | gangs[1] | gangs[2]}, readings=0)
+    world.ports["deadlines"].readings = 10**4
+
+    world.add(**gangs[3])
+    assert (len(world.scheduler.state.background.searches), world.victims) == (4, [])
+    world.add(odd={"count": 2, "gpus": 1, "group": "odd"})
+
+    assert len(world.victims) == 2
+
+
 def test_a_victim_that_is_protected_by_now_stays() -> None:
     world, found = reclaiming()
     pod = full(2)["pods"][found[0]] | {"is": "non-preemptible"}
