@@ -44,6 +44,8 @@ class ClusterEvent(IntFlag):
     """A member of a group was bound."""
     CHARGES = auto()
     """A queue is charged less than before."""
+    NOMINATIONS = auto()
+    """A nominated pod has lost its place."""
 
     # `Flag` takes a microsecond to look up a result, and each event that is observed needs several.
     def __or__(self, other: int) -> "ClusterEvent":

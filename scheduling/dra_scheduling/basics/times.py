@@ -40,9 +40,12 @@ def _parsed(time: str) -> float:
 
 def time_of(seconds: float) -> str:
     """Return the RFC 3339 text, in UTC and whole seconds, rounded up: what is due then is due."""
-    seconds = min(max(seconds, _FIRST_SECOND), _LAST_SECOND)
-    moment = datetime(1970, 1, 1, tzinfo=UTC) + timedelta(seconds=-int(-seconds // 1))
-    return moment.strftime("%Y-%m-%dT%H:%M:%SZ")
+    return _written(-int(-min(max(seconds, _FIRST_SECOND), _LAST_SECOND) // 1))
+
+
+@lru_cache(maxsize=64)
+def _written(seconds: int) -> str:
+    return (datetime(1970, 1, 1, tzinfo=UTC) + timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def duration_of(text: str) -> float | None:

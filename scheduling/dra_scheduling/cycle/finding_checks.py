@@ -5,8 +5,9 @@ A finding only says where to look. Every place is asked of the rules again, so a
 
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf
-from operator import gt
 from typing import Any, cast
+
+from msgspec.structs import replace
 
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.digests import digest_of
@@ -23,7 +24,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.victims.actions import SearchResult
 from dra_scheduling.victims.bounds import DemandRooms, RoomBound
-from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE, Unit, cost_of, occupants_of
@@ -82,16 +83,17 @@ def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult)
             is_delayed=result.is_delayed,
         )
     occupants.refresh()
-    return FoundVictims(
+    finding = FoundVictims(
         places=as_places(found.assignments),
         reason=found.reason,
         units=tuple(map(_as_unit, found.units)),
         violating=tuple(sorted(one.uid for one in found.violating)),
         spared=dict(found.spared),
         pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
-        room=_room(occupants, preemptor, [one.node for one in found.assignments], found.pods),
         steps=result.steps,
     )
+    bounds = _bounds(occupants, preemptor, finding.places[0].node, _units(occupants, finding))
+    return replace(finding, room=tuple(one.slots for one in bounds))
 
 
 def refusals_of(
@@ -142,16 +144,18 @@ def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVict
     pods = occupants_of(units)
     if _has_changed(units, found):
         return None
-    if any(map(gt, _room(occupants, preemptor, [one.node for one in found.places], pods), found.room)):
+    bounds = _bounds(occupants, preemptor, found.places[0].node, units)
+    if any(bound.slots > before for bound, before in zip(bounds, found.room, strict=False)):
         # A member may fit elsewhere by now, without its victims.
         return None
     changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
+    doubtful = [unit for unit in units if _is_doubtful(unit, bounds, changed)]
     moves: dict[str, Assignment] = {}
     with cluster.statement() as statement:
         trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
         trials.evict_only(pods)
         assignments = checked_places(cluster, statement, found.places, preemptor.pods)
-        if not assignments or _can_spare_any(trials, units, assignments, changed):
+        if not assignments or any(_can_spare(trials, unit, units, assignments) for unit in doubtful):
             return None
         if found.reason == CONSOLIDATE:
             moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
@@ -195,19 +199,31 @@ def _pods_on(cluster: Cluster, node: str) -> str:
     return digest_of(sorted(cluster.placements.charges_on(node)))
 
 
-def _room(
-    occupants: Occupants, preemptor: Preemptor, places: Sequence[str], victims: Iterable[Occupant]
-) -> tuple[int, ...]:
-    """Return `FoundVictims.room`. A single pod needs none: if it fits elsewhere, its search for a place says so."""
-    if not places[1:]:
-        return ()
-    nodes = next((one for one in preemptor.domains or () if places[0] in one), ())
-    gone = {one.uid for one in victims}
-    pods = [one for node in nodes for one in occupants.on[node] if one.is_leaving or one.uid in gone]
+def _bounds(occupants: Occupants, preemptor: Preemptor, node: str, units: Iterable[Unit]) -> list[RoomBound]:
+    """Return a gang's bounds in the domain of the node, once the units and all leaving pods are gone.
+
+    A single pod needs none: if it fits elsewhere by now, its search for a place says so.
+    """
+    if (nodes := next((one for one in preemptor.domains or () if node in one), None)) is None:
+        return []
+    gone = [one for name in nodes for one in occupants.on[name] if one.is_leaving]
+    gone += [one for unit in units for one in unit.occupants]
     bounds = [RoomBound(DemandRooms(occupants, demand), nodes) for demand in preemptor.demands]
     for bound in bounds:
-        bound.release(pods)
-    return tuple(bound.slots for bound in bounds)
+        bound.release(gone)
+    return bounds
+
+
+def _is_doubtful(unit: Unit, bounds: Iterable[RoomBound], changed: set[str]) -> bool:
+    """Whether pods may have left the unit's nodes, and counting does not prove that it is still needed."""
+    if unit.tier == FREE or changed.isdisjoint(one.node for one in unit.occupants):
+        return False
+    is_met = True
+    for bound in bounds:
+        bound.restore(unit.occupants)
+        is_met &= bound.is_met
+        bound.release(unit.occupants)
+    return is_met
 
 
 def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
@@ -227,12 +243,8 @@ def _has_changed(units: Sequence[Unit], found: FoundVictims) -> bool:
     )
 
 
-def _can_spare_any(trials: Trials, units: Sequence[Unit], assignments: Sequence[Assignment], changed: set[str]) -> bool:
-    """Whether a unit need not go because other pods have left the changed nodes."""
-    for unit in units if changed else ():
-        own = {one.node for one in unit.occupants}
-        if unit.tier != FREE and own & changed:
-            trials.evict_only(occupants_of(other for other in units if other is not unit))
-            if trials.still_fit([one for one in assignments if one.node in own]):
-                return True
-    return False
+def _can_spare(trials: Trials, unit: Unit, units: Sequence[Unit], assignments: Sequence[Assignment]) -> bool:
+    """Whether the members on the unit's nodes fit there if only the other units go."""
+    own = {one.node for one in unit.occupants}
+    trials.evict_only(occupants_of(other for other in units if other is not unit))
+    return trials.still_fit([one for one in assignments if one.node in own])

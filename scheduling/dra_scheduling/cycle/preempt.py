@@ -114,7 +114,7 @@ class Preemption(LoopPart):
             if not result.victims.pods:
                 # Nothing else would wake a gang for which the search found a place that is free already.
                 self._cluster.holds.wake()
-            waiting = self.promises.make(preemptor.pods, result.victims, now)
+            waiting = self.promises.make(preemptor.pods, result.victims, now, refused)
             self.follow(result.victims, now)
             return waiting, result.steps + PROMISE_STEPS
         if result.retry_at < inf:

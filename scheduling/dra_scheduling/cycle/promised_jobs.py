@@ -19,10 +19,11 @@ from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.cycle.pending_pods import PendingPods
 from dra_scheduling.cycle.reporter import CycleReporter
 from dra_scheduling.cycle.vain_evictions import VainEvictions
+from dra_scheduling.gangs.job_placement import may_ignore_room
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Waiting
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Unschedulable, Waiting
 from dra_scheduling.state.planned_placements import as_promise
 from dra_scheduling.victims.occupants import OccupantState
 from dra_scheduling.victims.promises import expiry, has_lost_node, is_half_evicted, is_void, promised
@@ -33,6 +34,8 @@ SHOWN_VICTIMS = 5
 WRITE_SECONDS = 1.0
 # A place may become free elsewhere.
 MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMAINS | ClusterEvent.CLAIMS
+MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
+"""For a job that is not short of cpu or the like. The end of another promise may still void its own."""
 
 
 class PromisedJobs(LoopPart):
@@ -198,12 +201,12 @@ class PromisedJobs(LoopPart):
         if placed := [one for one in found if isinstance(one, Assignment)]:
             self._vain.placed(held, placed, now)
         elif any(map(self._placements.awaits_victims, held)):
-            return self._waiting(pods)
+            return self._waiting(pods, found)
         self.withdraw(held)
         return found
 
-    def make(self, pods: Sequence[Pod], found: Victims, now: float) -> list[Outcome]:
-        """Promise the victims' place to the job, and return what its pods wait for."""
+    def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
+        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
         self._note_heirs(replace(found, pods=[one for one in found.pods if one.hold is None]))
         found = self.clear_way(found, now)
         for assignment in promised(self._cluster, found, expiry(found, now)):
@@ -211,7 +214,7 @@ class PromisedJobs(LoopPart):
             self._vain.promised((assignment,))
             self._placements.promise(as_promise(assignment))
             self._made[assignment.pod.metadata.uid] = assignment
-        return self._waiting(pods)
+        return self._waiting(pods, refused)
 
     def clear_way(self, found: Victims, now: float) -> Victims:
         """End the holds and nominations among the victims, hold the places of moved ones, and return the pods."""
@@ -242,7 +245,9 @@ class PromisedJobs(LoopPart):
         if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
             return None
         node = held[0].assignment.node
-        return Nominated(pod=outcome.pod, message=outcome.message, reasons=outcome.reasons, wake=MAY_FIT, node=node)
+        return Nominated(
+            pod=outcome.pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node
+        )
 
     def added_to(self, decisions: Decisions) -> Decisions:
         """Return the decisions with the promises of this call. All pods have been settled."""
@@ -271,7 +276,7 @@ class PromisedJobs(LoopPart):
             if self._made.pop(uid, None) is None:
                 self._withdrawn[uid] = one.assignment
 
-    def _waiting(self, pods: Sequence[Pod]) -> list[Outcome]:
+    def _waiting(self, pods: Sequence[Pod], refused: Sequence[Outcome] = ()) -> list[Outcome]:
         held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
         terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
         self.retries.update({uid: seconds_of(one.expires) for uid, one in terms.items()})
@@ -280,10 +285,12 @@ class PromisedJobs(LoopPart):
         if names:
             reason = next(iter(terms.values())).reason
             awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
+        wakes = {one.wake if isinstance(one, Unschedulable) else MAY_FIT for one in refused} or {MAY_FIT}
+        wake = MAY_FIT_DEVICES if all(may_ignore_room(self._cluster, pods, one) for one in wakes) else MAY_FIT
         found: list[Outcome] = []
         for pod in pods:
             own = held.get(pod.metadata.uid)
             message = f"its gang is {awaited}" if own is None else f"nominated to node {own.node}, {awaited}"
             reasons = (FoldedReason(reason=WAITING_FOR_VICTIMS, message=message, nodes=0),)
-            found.append(Waiting(pod=pod, message=message, reasons=reasons, wake=MAY_FIT))
+            found.append(Waiting(pod=pod, message=message, reasons=reasons, wake=wake))
         return found

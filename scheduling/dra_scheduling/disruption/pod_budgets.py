@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
 from typing import NamedTuple
 
 from dra_scheduling.model.evictions import ALWAYS_ALLOW, PodDisruptionBudget
@@ -53,9 +54,8 @@ class PodBudgets:
         for key, budget in budgets.items():
             self._by_namespace.setdefault(key.namespace, []).append(budget)
         self._selecting: dict[ObjectKey, list[PodDisruptionBudget]] = {}
-        self._promised = Counter(
-            one.key for pod in (promised if budgets else ()) for one in self.of(pod) if takes_disruption(pod, one)
-        )
+        self._promised_pods = promised
+        self._left: dict[ObjectKey, int] = {}
 
     def of(self, pod: Pod) -> list[PodDisruptionBudget]:
         """Return the budgets that select the pod."""
@@ -73,9 +73,20 @@ class PodBudgets:
             budgets = self.of(pod)
             charged = [one for one in budgets if takes_disruption(pod, one)]
             used.update(one.key for one in charged)
-            if len(budgets) > 1 or any(used[one.key] > _allowed(one) - self._promised[one.key] for one in charged):
+            if len(budgets) > 1 or any(used[one.key] > self._left_of(one) for one in charged):
                 found[pod.key] = BudgetRefusal(budgets)
         return found
+
+    @cached_property
+    def _promised(self) -> list[Pod]:
+        return list(self._promised_pods)
+
+    def _left_of(self, budget: PodDisruptionBudget) -> int:
+        """Return the disruptions after the promised ones. There may be thousands, and most pods have no budget."""
+        if (key := budget.key) not in self._left:
+            promised = sum(is_covered(pod, budget) and takes_disruption(pod, budget) for pod in self._promised)
+            self._left[key] = _allowed(budget) - promised
+        return self._left[key]
 
 
 def _allowed(budget: PodDisruptionBudget) -> int:

@@ -25,7 +25,8 @@ from dra_scheduling.topology.node_sets import NodeMask
 GANG_STEPS = 200_000
 """For backtracking, about a second."""
 RESTARTS = 3
-MAY_HELP = ~(ClusterEvent.MEMBERS | ClusterEvent.SUPPLY | ClusterEvent.VICTIMS)
+MAY_HELP = ~(ClusterEvent.MEMBERS | ClusterEvent.SUPPLY | ClusterEvent.VICTIMS | ClusterEvent.NOMINATIONS)
+MANY_PODS = 50
 
 
 class JobPlacement(msgspec.Struct, frozen=True, kw_only=True):
@@ -99,6 +100,18 @@ def room_check(
         return not room_shortage(gang, root, nodes) or _is_undecided(gang, nodes)
 
     return may_fit
+
+
+def may_ignore_room(cluster: Cluster, pods: Sequence[Pod], wake: ClusterEvent) -> bool:
+    """Whether a job that the nodes refuse until `wake` is spared a turn when a pod without devices ends.
+
+    That happens all the time, and the turns of large gangs or of many promised jobs would fill the loop.
+    """
+    if wake & ClusterEvent.ROOM or len(pods) + len(cluster.placements.plans.victims) < MANY_PODS:
+        return False
+    # The claims of a group, and a running gang, depend on pods that free no device themselves.
+    job = cluster.jobs.job_of(pods[0])
+    return not cluster.claims.of_groups and not (job.is_gang and cluster.jobs.tally(job).bound)
 
 
 def _step_of(cluster: Cluster, pods: Sequence[Pod]) -> NextStep | None:
@@ -183,16 +196,19 @@ def _refusal(gang: PartialGang) -> Unschedulable:
         verdict += f" with the {later} pods that are" if later > 1 else " with the pod that is"
         verdict += " not created yet"
     message, folded = f"{verdict}: {_obstacle(gang)}", tuple[FoldedReason, ...]()
+    wake = MAY_HELP
     for kind in gang.step.kinds:
         # If one kind fits nowhere, the nodes say why.
         if gang.root.demand.get(kind) and not gang.placed and (view := gang.view(kind)) and (summary := view.summary()):
             folded = summary.folded
             member = f"pod {view.pod.metadata.name}: " if len(gang.step.pods) > 1 else ""
             message = f"{verdict}: {member}{one_line(folded, summary.nodes)}"
+            if may_ignore_room(gang.cluster, gang.step.pods, summary.wake):
+                wake &= ~ClusterEvent.ROOM
             break
     reason = FoldedReason(reason="GangDoesNotFit", message=message, nodes=max(len(gang.cluster.nodes), 1))
     is_tied_to_plan = any(kind.only is not None for kind in gang.step.kinds)
-    wake = MAY_HELP | ClusterEvent.SUPPLY if is_tied_to_plan else MAY_HELP
+    wake = wake | ClusterEvent.SUPPLY if is_tied_to_plan else wake
     return Unschedulable(pod=first, message=message, reasons=(reason, *folded), wake=wake)
 
 

@@ -321,7 +321,9 @@ class Commitments:
             if now.node in self._nodes:
                 self._nodes[now.node].take(now.charge)
                 self._changes.changed(now.node)
-        return ClusterEvent.ROOM if before is not None and _leaves_room(before, now) else ClusterEvent.NOTHING
+        if before is None or not _leaves_room(before, now):
+            return ClusterEvent.NOTHING
+        return ClusterEvent.ROOM | ClusterEvent.NOMINATIONS if before.is_nominated else ClusterEvent.ROOM
 
     def _withdraw_old(self, before: Commitment, now: Commitment | None) -> ClusterEvent:
         kept = {(now.pod_uid, *intent[:2]) for intent in now.intents} if now is not None else set()

@@ -8,7 +8,10 @@ from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 
 def budgets_left(cluster: Cluster) -> PodBudgets:
-    """Return the budgets as they will be once the victims of all promises are evicted."""
+    """Return the budgets as they will be once the victims of all promises are evicted.
+
+    These are read only when needed, so ask while nobody is evicted by trial.
+    """
     at = cluster.placements
     return PodBudgets(cluster.budgets, filter(None, map(at.pod_with, at.plans.victims)))
 

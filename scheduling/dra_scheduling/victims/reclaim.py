@@ -45,6 +45,7 @@ class Reclaim(Rights):
         self._table, self._reclaimer = table, reclaimer
         self._protections: dict[Hashable, str] = {}
         """By what a unit is charged, which most have in common."""
+        self._charged: dict[Hashable, VictimCharge] = {}
         # Most waiting jobs are above their own share, which takes no look at other queues.
         self._rights = ReclaimRights(table, reclaimer, frozenset())
         self.refusal = "" if self._rights.refusal is None else self._rights.refusal.message
@@ -141,6 +142,11 @@ class Reclaim(Rights):
         return first.message if (first := next(found, None)) and all(found) else ""
 
     def _charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
+        if (key := (*units, *pods)) not in self._charged:
+            self._charged[key] = self._new_charge(units, pods)
+        return self._charged[key]
+
+    def _new_charge(self, units: Sequence[Unit], pods: Sequence[Occupant]) -> VictimCharge:
         queue = units[0].job.queue
         amounts = self._freed(queue, pods)
         whole = [unit for unit in units if not unit.is_surplus]

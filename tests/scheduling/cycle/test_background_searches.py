@@ -20,6 +20,7 @@ from dra_scheduling.cycle.record import event_line, header_line, read_header, re
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.search_findings import SearchFinding
+from dra_scheduling.gangs.job_placement import MANY_PODS
 from dra_scheduling.model.pods import Node, Pod
 
 PATIENCE = 0.04
@@ -389,6 +390,21 @@ def test_a_gang_keeps_its_promise_if_its_victims_go_during_a_search() -> None:
     assert not any(one.withdrawn_promises for one in decisions)
     finish_all(world)
     assert (len(world.gang()), len(world.victims)) == (8, 1)
+
+
+def test_a_gang_that_awaits_devices_is_not_searched_again_when_a_pod_without_any_ends() -> None:
+    said = with_gangs(full(7), 1, MANY_PODS)
+    said["pods"] |= {name: one | {"gpus": 1} for name, one in said["pods"].items() if "group" in one}
+    world = searching(said, readings=0)
+    world.finish()
+    world.put(*objects({"pods": {"small": {"cpu": "100m", "queue": "own", "runs": "n0000"}}}))
+
+    world.remove(Pod, "small")
+    world.run(2)
+    assert (len(world.victims), world.searches.started) == (MANY_PODS, [])
+
+    world.remove(Pod, "g00-000")
+    assert any(one.withdrawn_promises for one in world.run(2))
 
 
 def test_a_gang_on_several_nodes_stays_if_another_pod_has_made_room() -> None:

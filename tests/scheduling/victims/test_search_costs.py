@@ -32,6 +32,17 @@ def test_a_search_after_the_first_does_not_look_at_every_node() -> None:
     assert min(calls(30), calls(30)) - small < 20
 
 
+def test_a_budget_for_other_pods_is_not_held_against_every_earlier_victim() -> None:
+    def calls(jobs: int) -> int:
+        world, coming = reclaiming(5, jobs, later=2)
+        world.put(*objects_of({"budgets": {"dns": 1}}), coming[0])
+        world.run()
+        world.put(coming[1])
+        return calls_of(world.run)
+
+    assert calls(32) - calls(2) < 600
+
+
 def test_the_end_of_a_victim_does_not_look_at_every_promise() -> None:
     def calls(jobs: int) -> int:
         world, _ = reclaiming(5, jobs)
