@@ -21,7 +21,6 @@ from dra_operator.metrics import PENDING
 from dra_operator.pacing import Clock, TokenBucket, timestamp
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.autoscaler_demand import queue_reason
-from dra_scheduling.cycle.group_reports import PASSING_REASONS
 from dra_scheduling.cycle.messages import NOMINATED
 from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, PodCondition
@@ -36,8 +35,6 @@ GATED = "SchedulingGated"
 CLAIM_NOT_CREATED = "ClaimNotCreated"
 FAILED_SCHEDULING = "FailedScheduling"
 PASSING_SECONDS = 3.0
-BURST_SECONDS, BURST_PODS = 30.0, 50
-"""Controllers take longer over a burst of pods. While they get on, a passing wait is kept back so long at most."""
 CONDITION_PAUSES = Backoff(1.0, 60.0)
 EVENT_PAUSES = Backoff(10.0, 300.0)
 WRITES_PER_SECOND = 20.0
@@ -65,26 +62,19 @@ class _Told:
         "nominated",
         "pod",
         "reason",
-        "since",
         "summary",
         "write_after",
         "writes",
     )
 
-    def __init__(self, pod: Pod, since: float) -> None:
+    def __init__(self, pod: Pod) -> None:
         self.pod = pod
-        self.since = since
         self.reason = self.message = self.summary = self.nominated = self.node = self.former_node = ""
         self.writes = 0
         self.write_after = 0.0
         self.events = 0
         self.event_after = 0.0
         self.has_event_to_come = False
-
-    @property
-    def is_passing(self) -> bool:
-        """Whether it waits for what controllers are about to make, and nothing was written yet."""
-        return self.reason in PASSING_REASONS and not self.writes
 
 
 def _has_left(told: _Told, pod: Pod) -> bool:
@@ -108,7 +98,6 @@ class PodStatusWriter:
         """Tenants take turns, the one that was served last at the end: one with many pods holds up no other."""
         self._event_buckets: dict[_Tenant, TokenBucket] = {}
         self._queued: set[str] = set()
-        self._last_passed = -math.inf
         self._wake = asyncio.Event()
         self._bucket = TokenBucket(rate=WRITES_PER_SECOND, burst=WRITES_AT_ONCE, clock=clock)
 
@@ -118,8 +107,6 @@ class PodStatusWriter:
         `shown` is the reason for a pod that no node takes. `unmarked` are UIDs of pods that autoscalers are to ignore.
         """
         if isinstance(outcome, Assignment):
-            if (before := self._told.get(outcome.pod.metadata.uid)) is not None and before.is_passing:
-                self._last_passed = self._clock()
             self.forget(outcome.pod.metadata.uid)
             return
         if isinstance(outcome, Nominated):
@@ -211,7 +198,9 @@ class PodStatusWriter:
         """Return the first tenant with a write that is due, else in how many seconds there is one."""
         now, first = self._clock(), math.inf
         for tenant, due in list(self._due.items()):
-            self._pass_over(due, now)
+            # What is settled meanwhile takes nothing from the rate.
+            while due and due[0][1] not in self._told:
+                self._queued.discard(heapq.heappop(due)[1])
             if not due:
                 del self._due[tenant]
                 self._event_buckets.pop(tenant, None)
@@ -221,26 +210,14 @@ class PodStatusWriter:
                 first = min(first, due[0][0])
         return None, first - now if self._due else None
 
-    def _pass_over(self, due: list[tuple[float, str]], now: float) -> None:
-        """Clear the head of a line of what is settled or about to be, so that it takes nothing from the rate."""
-        is_burst = len(due) > BURST_PODS and now < self._last_passed + PASSING_SECONDS
-        while due:
-            when, uid = due[0]
-            if (told := self._told.get(uid)) is None:
-                self._queued.discard(heapq.heappop(due)[1])
-            elif is_burst and told.is_passing and when <= now < told.since + BURST_SECONDS:
-                heapq.heapreplace(due, (now + PASSING_SECONDS, uid))
-            else:
-                return
-
     def _tell(
         self, pod: Pod, reason: str, message: str, *, summary: str, patience: float = 0.0, node: str = ""
     ) -> _Told:
         uid = pod.metadata.uid
         told = self._told.get(uid)
         if told is None:
-            told = self._told[uid] = _Told(pod, self._clock())
-            told.write_after = told.since + patience
+            told = self._told[uid] = _Told(pod)
+            told.write_after = self._clock() + patience
         else:
             PENDING.labels(told.summary).dec()
         PENDING.labels(summary).inc()

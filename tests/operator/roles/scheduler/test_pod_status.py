@@ -9,7 +9,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
-from dra_operator.roles.scheduler.pod_status import BURST_PODS, BURST_SECONDS, PASSING_SECONDS, PodStatusWriter
+from dra_operator.roles.scheduler.pod_status import PASSING_SECONDS, PodStatusWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition
@@ -178,37 +178,6 @@ async def test_pods_that_waited_for_a_moment_keep_no_others_from_being_told(worl
     await world.decide(refused())
 
     assert len(world.conditions()) == 1
-
-
-@pytest.mark.parametrize(
-    ("others", "placed_until", "refused_at", "told_after"),
-    [
-        (2 * BURST_PODS, 60, None, BURST_SECONDS),
-        (2 * BURST_PODS, 10, None, 4 * PASSING_SECONDS),
-        (2 * BURST_PODS, 60, 10, 4 * PASSING_SECONDS),
-        (2 * BURST_PODS, 0, None, PASSING_SECONDS),
-        (BURST_PODS // 2, 60, None, PASSING_SECONDS),
-    ],
-    ids=["claims keep coming", "they stop", "the pod does not fit", "none comes", "no burst"],
-)
-async def test_in_a_burst_the_wait_for_a_claim_is_kept_back_while_others_get_theirs(
-    world: World, others: int, placed_until: int, refused_at: int | None, told_after: float
-) -> None:
-    world.status.decided(waiting("ClaimNotCreated"))
-    for number in range(others):
-        # Of pods that are equally due, "p" is the first.
-        world.status.decided(msgspec.structs.replace(waiting("ClaimNotCreated"), pod=pod(f"q{number}")))
-    seconds = 0
-    while not world.conditions() and seconds < 2 * BURST_SECONDS:
-        seconds += 1
-        world.clock.advance(1)
-        if seconds < placed_until:
-            world.status.decided(Assignment(pod=pod(f"q{seconds}"), node="n"))
-        if seconds == refused_at:
-            world.status.decided(refused())
-        await world.run()
-
-    assert seconds == told_after
 
 
 async def test_what_the_server_says_about_gates_is_left_alone(world: World) -> None:
