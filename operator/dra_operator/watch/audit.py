@@ -18,7 +18,7 @@ from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.metrics import REPAIRS
 from dra_operator.watch.cache import Cache, version
-from dra_operator.watch.freshness import NAMES_ONLY, list_metadata
+from dra_operator.watch.freshness import NAMES_ONLY, PAGE, list_metadata
 from dra_operator.watch.intake import Intake
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Clock, Watches
@@ -29,6 +29,8 @@ from dra_scheduling.wire import KubernetesObject, key_of
 PERIOD_SECONDS = 600.0
 QUIET_SECONDS = 60.0
 """A watch without news for so long may be mute."""
+MANY_OBJECTS = 2 * PAGE
+"""A kind with more is given twice the time: the short list in between mostly makes the server send a bookmark."""
 PACE_SECONDS = 5.0
 PATIENCE_SECONDS = 10.0
 """What differs for so long is not on its way any more."""
@@ -114,7 +116,7 @@ class Audit:
             if news > last:
                 self._quiet_looks[kind] = 0
             pause = min(self._quiet_seconds * 2.0 ** min(self._quiet_looks[kind], 16), PERIOD_SECONDS)
-            is_quiet = now - news >= self._quiet_seconds
+            is_quiet = now - news >= self._quiet_seconds * (2 if self._cache.count(kind) > MANY_OBJECTS else 1)
             if watch.failed_checks:
                 if now - watch.last_check >= doubling_pause(watch.failed_checks, self._pace, self._quiet_seconds):
                     found.append(resource)

@@ -14,7 +14,7 @@ from dra_operating.objects import at, raw
 from dra_operator.api.client import HttpApi
 from dra_operator.api.events import Recorder
 from dra_operator.api_resources import PODS
-from dra_operator.watch.audit import Audit
+from dra_operator.watch.audit import MANY_OBJECTS, Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import PAGE
 from dra_operator.watch.intake import BadInput, Intake
@@ -120,6 +120,23 @@ def test_a_watch_without_news_is_looked_at_soon_and_then_less_and_less_often() -
     watches[Pod].bookmark(7)
     clock.advance(10.0)
     assert audit.due() == (PODS,)
+
+
+def test_a_large_kind_is_not_listed_as_long_as_short_lists_bring_bookmarks() -> None:
+    clock, cache = ManualClock(), Cache()
+    watches = Watches(clock, ignore_lists, [PODS])
+    for number in range(MANY_OBJECTS + 1):
+        cache.put(pod(f"p{number}"))
+    intake = Intake(cache, watches, BadInput(Recorder(MemoryApi(), "tester", clock)), [])
+    audit = Audit(MemoryApi(), cache, watches, intake, clock=clock, quiet_seconds=10.0)
+    looks = []
+    for second in range(1, 100):
+        clock.advance(1.0)
+        if second in {15, 30, 45}:
+            watches[Pod].bookmark(second)
+        looks += [second] if audit.due() else []
+
+    assert looks == [65, 85]
 
 
 async def test_an_object_that_went_unnoticed_is_gone(world: World) -> None:
