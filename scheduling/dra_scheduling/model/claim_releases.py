@@ -31,9 +31,11 @@ def releases_text(releases: Iterable[ClaimRelease]) -> str:
 
 def releases_of(pod: Pod) -> list[ClaimRelease]:
     """Return what is requested for a pending pod. The status of a bound one is written by its kubelet, too."""
+    if pod.spec.node_name:
+        return []
     return [
         ClaimRelease(ObjectKey(namespace, name), version, uid)
-        for one in (() if pod.spec.node_name else pod.status.conditions)
+        for one in pod.status.conditions
         if one.type == RELEASE_REQUESTED
         for namespace, name, version, uid in _RELEASE.findall(one.message)
     ]

@@ -92,10 +92,10 @@ class Binding:
 
     def lead(self) -> None:
         """Take up everything that is unfinished; to be called when this replica becomes the active one."""
-        for request in sorted(self._view.bind_requests(), key=lambda one: one.metadata.creation_timestamp):
+        due = filter(self._is_due, self._view.bind_requests())
+        for request in sorted(due, key=lambda one: one.metadata.creation_timestamp):
             self._consider(request)
-        for claim in self._view.claims():
-            self._suspect(self._view.pods_of_claim(claim.key), wait=0.0)
+        self._suspect((pod.metadata.uid for pod in self._view.pods() if self._may_have_leftovers(pod)), wait=0.0)
 
     def drop(self) -> None:
         """Leave everything as it is at this moment; every step can be repeated by whoever leads next."""
@@ -192,6 +192,15 @@ class Binding:
         for uid in uids:
             self._suspects[uid] = when
             self._has_suspects.set()
+
+    def _may_have_leftovers(self, pod: Pod) -> bool:
+        """Whether it is worth a sweep. A bound pod can have no leftover but a special claim beside the one it names."""
+        if not pod.spec.node_name:
+            return True
+        status = pod.status.extended_resource_claim_status
+        return status is not None and any(
+            claim.metadata.name != status.resource_claim_name for claim in self._view.claims_of_pod(pod.metadata.uid)
+        )
 
     def _leftovers(self, uids: Iterable[str]) -> tuple[Leftover, ...]:
         waiting = [uid for uid in uids if uid not in self._tasks]

@@ -2,6 +2,7 @@
 
 from collections import OrderedDict
 from collections.abc import Callable, Iterable, Iterator
+from itertools import starmap
 
 from dra_binder.allocations import consumer_keys, devices_of
 from dra_binder.barrier import gang_keys
@@ -109,6 +110,9 @@ class ClusterView:
         """Take note of an object that is in the cache."""
         self._rivals.changed(value)
         match value:
+            case Pod():
+                if self._unjudged and value.has_claims and value.spec.scheduler_name in self.scheduler_names:
+                    self._acquit_claims_of(value)
             case ResourceClaim():
                 self._claim_changed(value)
             case BindRequest():
@@ -130,6 +134,7 @@ class ClusterView:
             case ResourceClaim():
                 self._claims_by_device.set(value.key, ())
                 self._claims_by_pod.set(value.key, ())
+                self._unjudged.pop(value.key, None)
             case BindRequest():
                 self._requests_by_device.set(value.key, ())
                 self._requests_by_pod.set(value.key, ())
@@ -283,13 +288,20 @@ class ClusterView:
 
     def _claim_changed(self, claim: ResourceClaim) -> None:
         devices = devices_of(claim.status.allocation)
-        if self._claims_by_device.set(claim.key, devices) and devices:
-            self._unjudged[claim.key] = self._clock()
-        self._claims_by_pod.set(claim.key, (uid for _, uid in consumer_keys(claim)))
+        key, users = claim.key, consumer_keys(claim)
+        if self._claims_by_device.set(key, devices) and devices and not (users and all(starmap(self._is_ours, users))):
+            self._unjudged[key] = self._clock()
+        self._claims_by_pod.set(key, [uid for _, uid in users])
+
+    def _acquit_claims_of(self, pod: Pod) -> None:
+        """Judge the claims that came before this pod of ours, or the first bind would wait for all of a cluster."""
+        for key in self._claims_by_pod.keys_with(pod.metadata.uid):
+            if len(self._claims_by_pod.terms(key)) == 1:
+                self._unjudged.pop(key, None)
 
     def _judge(self, key: ObjectKey, taken: float) -> None:
         claim = self.claim(key)
-        if claim is not None and not all(self._is_ours(pod, uid) for pod, uid in consumer_keys(claim)):
+        if claim is not None and not all(starmap(self._is_ours, consumer_keys(claim))):
             self._contended.update((device.pool_key, taken) for device in devices_of(claim.status.allocation))
 
     def _remember(self, uid: str) -> None:

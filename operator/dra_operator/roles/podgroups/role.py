@@ -34,6 +34,8 @@ UPDATE_SECONDS = 0.5
 Only the first change of an owner after a pause is written at once: until then, the pods that a scale-up adds count as
 surplus, and other members could be evicted in their place.
 """
+REVIEW_SECONDS = 0.004
+"""A new leader looks at the groups that exist so far apart: thousands at once would hold up its first binds."""
 WARNING = "PodGrouperWarning"
 LEFT_TO_USERS = ("queue", "markUnschedulable", "schedulingBackoff")
 """As in KAI, these fields of an existing group are not overwritten."""
@@ -97,7 +99,9 @@ class PodGroupsRole:
         """Begin or stop to write."""
         self._queue.clear()
         self._hurried.clear()
-        self._touch([*self._grouper.groups, *self._grouper.stored_groups])
+        keys = [*self._grouper.groups, *self._grouper.stored_groups] if self._leadership.is_leading else []
+        for number, key in enumerate(keys):
+            self._queue.add_in(key, 0.0 if self._stored(key) is None else UPDATE_SECONDS + number * REVIEW_SECONDS)
 
     async def stop(self, seconds: float) -> None:
         """Finish the writes that are under way."""

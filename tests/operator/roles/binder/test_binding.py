@@ -1,5 +1,5 @@
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 
 import msgspec
 import pytest
@@ -17,8 +17,11 @@ from dra_operator.roles.binder.binding import SUSPICION_SECONDS, Binding
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub
 from dra_operator.watch.cache import Cache
+from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import PodExtendedResourceClaimStatus, PodStatus
 from dra_scheduling.wire import KubernetesObject
 
 
@@ -287,6 +290,36 @@ async def test_a_claim_left_by_a_bind_that_nobody_carries_on_is_undone(world: Wo
     await look(world)
 
     assert world.carrier.cleaned == ["p"]
+
+
+def with_special_claims(name: str, named: str, *others: str) -> Iterator[KubernetesObject]:
+    """Yield a bound pod that names one special claim, that claim, and others that it owns."""
+    status = PodStatus(extended_resource_claim_status=PodExtendedResourceClaimStatus(named))
+    bound = msgspec.structs.replace(pod(name, node_name="n1"), status=status)
+    yield bound
+    for one in (named, *others):
+        held = held_claim(one, f"gpu-{one}", pods=(bound,))
+        metadata = msgspec.structs.replace(
+            held.metadata,
+            annotations={EXTENDED_CLAIM_ANNOTATION: "true"},
+            owner_references=(OwnerReference("v1", "Pod", name, bound.metadata.uid, controller=True),),
+        )
+        yield msgspec.structs.replace(held, metadata=metadata)
+
+
+async def test_a_new_leader_undoes_what_was_left_while_it_stood_by(world: World) -> None:
+    world.may_write = False
+    await world.see(pod("pending"), held_claim("c", "gpu-0", pods=(pod("pending"),)))
+    await world.see(pod("runs", node_name="n1"), held_claim("d", "gpu-1", pods=(pod("runs"),)))
+    await world.see(*with_special_claims("once", "e"), *with_special_claims("twice", "f", "g"))
+    world.clock.advance(SUSPICION_SECONDS)
+    await look(world)
+    world.may_write = True
+
+    world.binding.lead()
+    await look(world)
+
+    assert world.carrier.cleaned == ["pending", "twice"]
 
 
 async def test_a_claim_that_a_bind_request_speaks_for_is_not_undone(world: World) -> None:

@@ -32,6 +32,7 @@ from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED
 from dra_scheduling.model.claims import ResourceClaimTemplate, ResourceClaimTemplateSpec
 from dra_scheduling.model.pods import Container, Pod
 from dra_scheduling.wire import KubernetesObject, key_of
+from dra_soak.census import census
 
 OURS = "dra-scheduler"
 
@@ -159,6 +160,26 @@ def test_our_own_claims_do_not_make_a_pool_contended(world: World) -> None:
     world.add(held_claim("a", "gpu-0", pods=(pod("ours"),)), pod("ours"))
 
     assert not contended(world)
+
+
+def test_a_claim_that_a_pod_of_ours_shares_with_another_schedulers_makes_a_pool_contended(world: World) -> None:
+    ours = pod("ours", claims={"gpu": "a"})
+    world.add(held_claim("a", "gpu-0", pods=(ours, foreign("theirs"))), ours, foreign("theirs"))
+
+    assert contended(world)
+
+
+def test_no_claim_is_left_to_judge_that_is_ours_or_gone(world: World) -> None:
+    early, late = (pod(name, claims={"gpu": name}) for name in ("early", "late"))
+    theirs = held_claim("theirs", "gpu-2", pods=(foreign("theirs"),))
+    world.add(
+        early, held_claim("early", "gpu-0", pods=(early,)), held_claim("late", "gpu-1", pods=(late,)), late, theirs
+    )
+    assert census(world.view)["ClusterView._unjudged"] == 1
+
+    world.remove(theirs)
+
+    assert census(world.view)["ClusterView._unjudged"] == 0
 
 
 def test_a_claim_of_an_unknown_pod_makes_a_pool_contended(world: World) -> None:
