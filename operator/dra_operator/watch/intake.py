@@ -25,6 +25,7 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read_as
+from dra_scheduling.wire.interning import drop_plain_volumes
 
 Raw = Mapping[str, Any]
 PodRefused = Callable[[Pod, str, str], None]
@@ -229,6 +230,8 @@ class Intake:
 
     def _keep(self, value: KubernetesObject, event: str | None) -> Novelty:
         kind = type(value)
+        if isinstance(value, Pod):
+            drop_plain_volumes(value)
         novelty = self._cache.put_listed(value) if event is None else self._cache.put(value)
         if novelty is Novelty.NEWS:
             for path, problem in format_problems(value.metadata.annotations) if kind in WITH_JSON else ():

@@ -23,6 +23,8 @@ class InvertedIndex(Generic[T]):
 
     def set(self, key: ObjectKey, terms: Iterable[T]) -> bool:
         """Let the object carry these terms and no others; return whether that is a change."""
+        if terms == () and key not in self._by_key:
+            return False
         after, before = frozenset(terms), self._by_key.get(key, ())
         if len(after) == len(before) and after.issuperset(before):
             return False

@@ -144,6 +144,8 @@ class Provisioner:
                 names = self._cluster.inventory.claims_of_node(value)
             case _:
                 pass
+        if not names:
+            return ()
         over = tuple(name for name in names if self._tracker.is_over(name))
         for refused in (one for name in over for one in self._tracker.end(name, now)):
             self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))

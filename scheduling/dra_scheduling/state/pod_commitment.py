@@ -17,7 +17,7 @@ from dra_scheduling.state.planned_placements import PlannedPlacement
 SPECIAL_ENTRY = "<extended-resources>"
 
 
-class Commitment(msgspec.Struct, frozen=True):
+class Commitment(msgspec.Struct, frozen=True, gc=False):
     """What one pod takes: room on a node, devices through the claims that get them, and volumes."""
 
     pod_uid: str

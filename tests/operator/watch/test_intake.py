@@ -337,3 +337,18 @@ def test_the_answer_to_an_own_write_does_not_wait_for_its_event_in_kopf(world: W
 
     world.intake.handle(Pod, {"type": "ADDED", "object": raw(pod("p"), 7)})
     assert (world.told, world.watches[Pod].is_level) == ([("changed", "p")], True)
+
+
+def test_of_the_volumes_of_a_pod_only_those_are_kept_that_matter_for_scheduling(world: World) -> None:
+    written = raw(pod("p"), 1)
+    written["spec"]["volumes"] = [
+        {"name": "kube-api-access-x7k2p", "projected": {"sources": []}},
+        {"name": "data", "persistentVolumeClaim": {"claimName": "data"}},
+        {"name": "settings", "configMap": {"name": "settings"}},
+        {"name": "scratch", "ephemeral": {}},
+        {"name": "model", "image": {"reference": "example.com/model"}},
+    ]
+
+    world.see(Pod, "ADDED", written)
+
+    assert [one.name for one in world.cache.get(Pod, KEY).spec.volumes] == ["data", "scratch", "model"]

@@ -68,6 +68,11 @@ class ClaimIndex:
             case _:
                 return ()
 
+    @property
+    def has_machines(self) -> bool:
+        """Whether any NodeClaim has a provider id. Without one, no node has a NodeClaim."""
+        return len(self._claims_by_provider) > 0
+
     def nodes_of(self, claim: NodeClaim) -> tuple[Node, ...]:
         """Return the nodes with the NodeClaim's provider id.
 
@@ -151,11 +156,9 @@ class ClaimIndex:
         return [claim for one in before | self._nodes.terms(_key(name)) for claim in self._of_provider(one)]
 
     def _pod_changed(self, key: ObjectKey, node: str) -> list[str]:
-        before = self._pods.terms(key)
+        nodes = self._pods.terms(key) | ({node} - {""}) if self.has_machines else ()
         self._pods.set(key, (node,) if node else ())
-        if not len(self._claims_by_provider):
-            return []
-        return self._on_nodes(before | self._pods.terms(key), deleting_only=True)
+        return self._on_nodes(nodes, deleting_only=True) if nodes else []
 
     def _on_nodes(self, nodes: Iterable[str], *, deleting_only: bool = False) -> list[str]:
         found = [name for node in nodes for one in self._nodes.terms(_key(node)) for name in self._of_provider(one)]

@@ -39,7 +39,7 @@ class ForeignClaims:
         """Take note of an event; return the NodeClaims that it concerns, besides those that the index names."""
         if is_gone and isinstance(value, NodeClaim):
             self._used.discard(value.name)
-        unfinished = self._unfinished_under(value) if isinstance(value, Pod) and value.spec.node_name else ()
+        unfinished = self._unfinished_under(value) if self._index.has_machines and isinstance(value, Pod) else ()
         if self._mode is not NodeClaimsMode.KARPENTER:
             return unfinished
         match value:

@@ -312,6 +312,8 @@ class NodeClaimsRole:
 
     def _pods_moved(self, nodes: Iterable[str]) -> None:
         """Have it said at once that nodes are not to be consolidated; when that was has time."""
+        if not self._index.has_machines:
+            return
         claims = (claim for node in nodes for claim in self._index.claims_on(node))
         for claim in (claim for claim in claims if is_own(claim)):
             is_said = claim.condition(CONSOLIDATABLE) is not None

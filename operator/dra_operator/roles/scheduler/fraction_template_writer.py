@@ -82,7 +82,8 @@ class FractionTemplateWriter:
     def changed(self, value: KubernetesObject, *, is_gone: bool = False) -> None:
         """Take note of a new, changed or deleted object."""
         if isinstance(value, Pod):
-            self._index(value, is_gone=is_gone)
+            if value.spec.resource_claims or len(self._users):
+                self._index(value, is_gone=is_gone)
         elif isinstance(value, ResourceClaimTemplate) and share_named(value.metadata.name):
             self._add(key_of(value))
         elif isinstance(value, SUPPLY):
