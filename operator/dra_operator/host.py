@@ -15,6 +15,7 @@ from contextvars import ContextVar
 from typing import Any, TypeVar
 
 from dra_operator.process_copy import ProcessCopy, has_memory_for_copy
+from dra_scheduling.model.expiry import expire_caches
 
 T = TypeVar("T")
 
@@ -81,11 +82,12 @@ class OperatorHost:
         gc.freeze()
 
     async def collect_garbage(self) -> None:
-        """Free old cycles now and then, until cancelled. By its thresholds the collector would wait for gigabytes."""
+        """Free caches and old cycles now and then, until cancelled. The collector alone would wait for gigabytes."""
         seconds = 0.0
         while True:
             await asyncio.sleep(max(COLLECTION_SECONDS, seconds / COLLECTION_PART))
             started = self.cpu_seconds()
+            expire_caches()
             gc.collect()
             seconds = self.cpu_seconds() - started
 

@@ -2,9 +2,14 @@
 
 import asyncio
 from collections import Counter
+from random import Random
 
 from dra_bench.churn import VirtualSite
+from dra_operator.host import COLLECTION_SECONDS, OperatorHost
+from dra_scheduling.model.ids import shared_key
 from dra_soak.census import census
+from dra_soak.replica import Replica
+from dra_soak.virtual_loop import VirtualLoop
 
 WAVES, TENANTS = 3, 4
 BOUNDED = {
@@ -21,6 +26,7 @@ BOUNDED = {
     "PoolOnNode._verdicts",
     "PoolShares._matches",
     "Recorder._counts",
+    "SchedulingQueue._ready",
     # The last table, as far as it was read.
     "ShareTable.shares",
     # A series for each verb, kind and outcome that has occurred.
@@ -30,10 +36,14 @@ BOUNDED = {
 
 
 def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
-    site, counts = VirtualSite(2, DRA_LEASE_SECONDS="600"), list[Counter[str]]()
+    site = VirtualSite(2, DRA_LEASE_SECONDS="600")
+    standby = Replica(site.replica.network, "standby", Random(1), site.replica.environment)
+    counts = {one: list[Counter[str]]() for one in (site.replica, standby)}
 
     async def story() -> None:
         site.replica.start()
+        await asyncio.sleep(5)
+        standby.start()
         for _ in range(WAVES):
             for _ in range(TENANTS):
                 site.visitors.admit()
@@ -41,12 +51,28 @@ def test_nothing_grows_with_the_tenants_that_have_gone() -> None:
             assert len(list(site.stored.running_pods())) == 8 * TENANTS
             site.visitors.dismiss_all()
             await asyncio.sleep(400)
-            counts.append(census(site.replica.runtime, BOUNDED))
+            for replica, found in counts.items():
+                found.append(census(replica.runtime, BOUNDED))
+        assert not standby.runtime.leading()
 
     site.loop.run(story())
 
-    first, second, third = counts
-    assert not site.replica.failures
-    assert {"Commitments.pods", "Cache._objects", "metric dra_scheduler_job_wait_seconds"} <= set(first)
-    growth = (second - first) & (third - second)
-    assert {name: more for name, more in growth.items() if name not in BOUNDED and more >= TENANTS / 2} == {}
+    for replica, (first, second, third) in counts.items():
+        assert not replica.failures
+        assert {"Commitments.pods", "Cache._objects", "metric dra_scheduler_job_wait_seconds"} <= set(first)
+        growth = (second - first) & (third - second)
+        assert {name: more for name, more in growth.items() if name not in BOUNDED and more >= TENANTS / 2} == {}
+
+
+def test_the_caches_of_the_process_forget_names_at_a_collection() -> None:
+    known = shared_key("gone", "pod")
+    assert shared_key("gone", "pod") is known
+
+    async def story() -> None:
+        collecting = asyncio.create_task(OperatorHost().collect_garbage())
+        await asyncio.sleep(COLLECTION_SECONDS + 1)
+        collecting.cancel()
+
+    VirtualLoop().run(story())
+
+    assert shared_key("gone", "pod") is not known

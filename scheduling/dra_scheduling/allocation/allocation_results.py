@@ -14,6 +14,7 @@ from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.node_view import PoolOnNode
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult, DeviceRequestAllocationResult
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from kube_cel.quantity import Quantity
 
@@ -103,6 +104,7 @@ def _node_selector(taken: int, board: SearchSpace) -> NodeSelector | None:
     return NodeSelector(node_selector_terms=(term,))
 
 
+@expiring
 @lru_cache(maxsize=16_384)
 def one_node(name: str) -> NodeSelector:
     """Return the selector of one node by its name."""

@@ -19,6 +19,7 @@ from dra_scheduling.basics.pod_requests import (
     with_overhead,
 )
 from dra_scheduling.basics.resources import CPU, Resources
+from dra_scheduling.model.expiry import on_expiry
 from dra_scheduling.model.pods import Container, NodeAllocatableResourceClaimStatus, Pod
 from kube_cel.quantity import Quantity
 
@@ -38,6 +39,7 @@ class HeldResources(NamedTuple):
 
 
 _known: dict[bytes, HeldResources] = {}
+on_expiry(_known.clear)
 _encode = msgspec.json.Encoder(enc_hook=attrgetter("nano")).encode
 
 

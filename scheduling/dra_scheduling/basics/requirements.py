@@ -9,6 +9,7 @@ from functools import lru_cache
 
 import msgspec
 
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.nodeclaims import LabelRequirement
 from kube_cel.functions_kube import has_shape
@@ -295,6 +296,7 @@ def _canonical(requirement: Requirement) -> Requirement:
     return msgspec.structs.replace(requirement, values=kept)
 
 
+@expiring
 @lru_cache(maxsize=4096)
 def _on_labels(term: NodeSelectorTerm) -> tuple[Requirement, ...]:
     for written in term.match_expressions:
@@ -304,6 +306,7 @@ def _on_labels(term: NodeSelectorTerm) -> tuple[Requirement, ...]:
     return tuple(Requirement.of(written) for written in term.match_expressions)
 
 
+@expiring
 @lru_cache(maxsize=4096)
 def _on_fields(term: NodeSelectorTerm) -> tuple[Requirement, ...]:
     return tuple(Requirement.of(written) for written in term.match_fields)

@@ -4,6 +4,8 @@ import re
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
 
+from dra_scheduling.model.expiry import expiring
+
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)", re.ASCII)
 _PART = re.compile(r"(\d+\.?\d*|\.\d+)(ns|us|\N{MICRO SIGN}s|\N{GREEK SMALL LETTER MU}s|ms|s|m|h)", re.ASCII)
 _NANOSECONDS = {
@@ -28,6 +30,7 @@ def seconds_of(time: str) -> float:
     return _parsed(time) if time and len(time) <= _LONGEST_TEXT else 0.0
 
 
+@expiring
 @lru_cache(maxsize=4_096)
 def _parsed(time: str) -> float:
     if _TIME.fullmatch(time) is None:

@@ -21,6 +21,7 @@ from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.holds import whole_amounts
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey, shared_key
 from dra_scheduling.model.instancetypes import InstanceType
@@ -117,8 +118,8 @@ class EntryReader(msgspec.Struct, frozen=True):
         )
         if from_dra:
             claims[_special_key(pod)] = ClaimUser(payer, pod=key)
-        own = _exact_charge(self.measure, tuple(commitment.charge.amounts.items()), tuple(from_dra))
-        return PodEntry(ChargeEntry(payer, own), claims)
+        entry = _placed_entry(self.measure, payer, tuple(commitment.charge.amounts.items()), tuple(from_dra))
+        return PodEntry(entry.own, claims) if claims else entry
 
     def of_claim(self, key: ObjectKey, users: Collection[ClaimUser], last: LastCharge | None) -> ClaimEntry | None:
         """Return the entry of a claim, None if no queue has to do with it."""
@@ -265,12 +266,14 @@ def labelled_queue(claim: ResourceClaim | None) -> str:
     return claim.metadata.labels.get(QUEUE_LABEL, "")
 
 
+@expiring
 @lru_cache(maxsize=1024)
-def _exact_charge(
-    measure: DeviceMeasure, requests: tuple[tuple[str, int], ...], from_dra: tuple[str, ...]
-) -> ChargeRange:
-    """Return the charge of a placed pod's own requests, as one object for its replicas."""
-    return ChargeRange.exactly(measure.of_requests([one for one in requests if one[0] not in from_dra]))
+def _placed_entry(
+    measure: DeviceMeasure, payer: Payer, requests: tuple[tuple[str, int], ...], from_dra: tuple[str, ...]
+) -> PodEntry:
+    """Return the entry of a placed pod without its claims, as one object for its replicas."""
+    own = measure.of_requests([one for one in requests if one[0] not in from_dra])
+    return PodEntry(ChargeEntry(payer, ChargeRange.exactly(own)), {})
 
 
 def _groups_of(claim: ResourceClaim | None) -> list[JobKey]:

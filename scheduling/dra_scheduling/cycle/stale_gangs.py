@@ -101,6 +101,10 @@ class StaleGangs(LoopPart):
         jobs = self._cluster.jobs
         while self._touched_groups:
             key = self._touched_groups.pop()
+            if not self._is_leading and jobs.get(key) is None:
+                # A standby never looks.
+                self._due.pop(key, None)
+                self._changed.pop(key, None)
             if key in self._reached and key not in self._due and jobs.get(key) is None and not jobs.size(Job(key=key)):
                 del self._reached[key]
 

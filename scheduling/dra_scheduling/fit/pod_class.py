@@ -281,6 +281,7 @@ class PodClassCache:
         while len(known) > KEPT_CLASSES + waiting and next(iter(known.values())).used_in < self._period:
             known.popitem(last=False)
         self._period, self._last = self._period + 1, None
+        self._signed_specs.clear()
         self._forget_variants()
         return len(known) < before
 

@@ -7,6 +7,7 @@ from msgspec.structs import astuple, replace
 
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.podgroups import (
     NO_CONSTRAINT,
     NON_PREEMPTIBLE,
@@ -77,7 +78,7 @@ class OwnerTerms(msgspec.Struct, frozen=True):
         """Return these terms, with the other ones for what is unset here."""
         if self is NO_TERMS or other is NO_TERMS:
             return other if self is NO_TERMS else self
-        return OwnerTerms(*(own or rest for own, rest in zip(astuple(self), astuple(other), strict=True)))
+        return _merged(self, other)
 
     def below(self, parent: "OwnerTerms") -> "OwnerTerms":
         """Return an owner's terms together with its own owner's: the upper one's queue wins, else the lower one."""
@@ -119,6 +120,13 @@ class OwnerTerms(msgspec.Struct, frozen=True):
 NO_TERMS = OwnerTerms()
 
 
+@expiring
+@lru_cache(maxsize=1024)
+def _merged(first: OwnerTerms, second: OwnerTerms) -> OwnerTerms:
+    return OwnerTerms(*(own or rest for own, rest in zip(astuple(first), astuple(second), strict=True)))
+
+
+@expiring
 @lru_cache(maxsize=4096)
 def _terms_of(*values: str | None) -> OwnerTerms:
     """Return the terms for the values of all known labels and then annotations; None stands for an absent one."""

@@ -3,6 +3,8 @@
 from functools import lru_cache
 from typing import NamedTuple
 
+from dra_scheduling.model.expiry import expiring
+
 RECENT_KEYS = 8_192
 
 
@@ -16,6 +18,7 @@ class ObjectKey(NamedTuple):
         return f"{self.namespace}/{self.name}" if self.namespace else self.name
 
 
+@expiring
 @lru_cache(RECENT_KEYS)
 def shared_key(namespace: str, name: str) -> ObjectKey:
     """Return the key, as one object for the twenty indexes that take in the same pod or claim."""

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
+from weakref import WeakValueDictionary
 
 import msgspec
 
@@ -18,7 +19,7 @@ from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
 DAEMON_SET = "DaemonSet"
 
 
-class PodCharge(msgspec.Struct, frozen=True):
+class PodCharge(msgspec.Struct, frozen=True, gc=False):
     """What one pod takes from a node: amounts in base units (cpu in milli) and host ports.
 
     `is_daemon` tells pods of DaemonSets, which every node like this one has, `is_going` those that are being deleted.
@@ -46,7 +47,10 @@ class NodeOffer(msgspec.Struct, frozen=True, eq=False):
 class NodeSignature:
     """What a node offers and what is left of it. Nodes with one signature have the same; told apart by identity."""
 
-    __slots__ = ()
+    __slots__ = ("__weakref__",)
+
+
+_signatures = WeakValueDictionary[tuple[NodeOffer, tuple[int, ...]], NodeSignature]()
 
 
 def charge_of(
@@ -203,9 +207,9 @@ def _offer_of(amounts: tuple[tuple[str, int], ...]) -> NodeOffer:
     return NodeOffer(dict(amounts), names, any(map(is_extended_name, names)))
 
 
-@lru_cache(maxsize=65_536)
-def _signature_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:  # noqa: ARG001 - the cache keeps one for each
-    return NodeSignature()
+def _signature_of(offer: NodeOffer, free: tuple[int, ...]) -> NodeSignature:
+    """Return the same one for as long as a node or a kept answer has it."""
+    return _signatures.setdefault((offer, free), NodeSignature())
 
 
 def _base_units(node: Node) -> dict[str, int]:

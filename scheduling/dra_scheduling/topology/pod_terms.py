@@ -8,6 +8,7 @@ import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.requirements import Requirement
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pod_topology import (
     DO_NOT_SCHEDULE,
     HONOR,
@@ -109,6 +110,7 @@ def spread_terms(constraints: Iterable[tuple[TopologySpreadConstraint, PodSelect
     return PodTerms(hard_spread=tuple(hard), soft_spread=tuple(soft))
 
 
+@expiring
 @lru_cache(KEPT_WORKLOADS)
 def _label_keys(written: bytes) -> tuple[str, ...]:
     affinity, anti_affinity, spread = _decoder.decode(written)
@@ -118,6 +120,7 @@ def _label_keys(written: bytes) -> tuple[str, ...]:
     return tuple(dict.fromkeys(keys))
 
 
+@expiring
 @lru_cache(KEPT_WORKLOADS)
 def _parsed(written: bytes, namespace: str, affinity_labels: LabelPairs, spread_labels: LabelPairs) -> PodTerms:
     affinity, anti_affinity, spread = _decoder.decode(written)

@@ -15,8 +15,10 @@ from msgspec.structs import force_setattr, replace
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import ContainerImage, Node, Pod, PodSpec, PodStatus
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice
+from dra_scheduling.model.volume_sources import Volume
 
 T = TypeVar("T")
 
@@ -103,6 +105,12 @@ def share_with_former(pod: Pod, former: Pod) -> None:
     for name in ("name", "uid", "labels", "annotations", "owner_references"):
         if (part := getattr(former.metadata, name)) == getattr(pod.metadata, name):
             force_setattr(pod.metadata, name, part)
+
+
+def drop_plain_volumes(pod: Pod) -> None:
+    """Take ConfigMaps, Secrets and the like from a pod that was just read. Every pod has one under a random name."""
+    if pod.spec.volumes:
+        force_setattr(pod.spec, "volumes", tuple([one for one in pod.spec.volumes if one != Volume(one.name)]))
 
 
 def _pod_metadata(own: ObjectMeta) -> ObjectMeta:
@@ -214,11 +222,13 @@ def _share_device(device: Device) -> None:
         force_setattr(consumption, "counters", _counters(tuple(consumption.counters.items())))
 
 
+@expiring
 @lru_cache(KEPT_TEXTS)
 def _text(value: str) -> str:
     return value
 
 
+@expiring
 @lru_cache(KEPT)
 def _attribute(value: DeviceAttribute) -> DeviceAttribute:
     return value

@@ -1,0 +1,33 @@
+"""Caches of the whole process that are emptied now and then.
+
+Under names that never come again they would fill for hours, with megabytes each. Only a cache belongs here whose
+results are cheap, and are compared by value.
+"""
+
+from collections.abc import Callable
+from typing import Protocol, TypeVar
+
+
+class _Cached(Protocol):
+    def cache_clear(self) -> None: ...
+
+
+C = TypeVar("C", bound=_Cached)
+_clears: list[Callable[[], None]] = []
+
+
+def expiring(cached: C) -> C:
+    """Return a function of `lru_cache`, which `expire_caches` empties from now on."""
+    on_expiry(cached.cache_clear)
+    return cached
+
+
+def on_expiry(clear: Callable[[], None]) -> None:
+    """Have `expire_caches` call this, from any thread."""
+    _clears.append(clear)
+
+
+def expire_caches() -> None:
+    """Empty them all."""
+    for clear in _clears:
+        clear()
