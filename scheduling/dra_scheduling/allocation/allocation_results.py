@@ -29,11 +29,15 @@ def allocation(
     """Return the claim's allocation: `picks` holds the devices of each request, in the order of the requests."""
     results: list[DeviceRequestAllocationResult] = []
     taken = pinned = 0
-    for alternative, mask in zip(chosen, picks, strict=True):
+    # Plain loops: this runs for every pod that is placed or tried, mostly for one device.
+    for place, mask in enumerate(picks):
         taken |= mask
-        for pool, part in board.parts(mask):
+        for offset, pool, _ in board.pools:
+            part = mask >> offset & pool.everything
             pinned |= part & pool.pinned
-            results += [_result(alternative, pool, number) for number in members(part)]
+            while part:
+                results.append(_result(chosen[place], pool, (part & -part).bit_length() - 1))
+                part &= part - 1
     return AllocationResult(
         devices=DeviceAllocationResult(results=tuple(results), config=claim.config_of(chosen)),
         # A device of one node, or one that binds to the node it is used on, pins the allocation (as in kube-scheduler).

@@ -1,6 +1,7 @@
 """Devices for the claims of a pod on one node: all of them at once, or the reason why not."""
 
 from collections.abc import Collection, Sequence
+from itertools import repeat
 from typing import TypeVar
 
 import msgspec
@@ -120,7 +121,7 @@ def fulfil(
     if node_devices is not None:
         kept = _kept_on(board, reached, node_devices)
         seen = (node_devices.content, kept)
-        picks = tuple([unpacked(mask, kept) for mask in picks])
+        picks = tuple(map(unpacked, picks, repeat(kept)))
     if ledger.cooldown:
         picks = avoid_cooldown(query, found.choice, picks, board, ledger.cooldown)
     has_choice = found.free_left or len(picks) > 1
@@ -174,7 +175,7 @@ def written(query: ClaimQuery, found: Chosen, picks: tuple[int, ...], board: Sea
 def _allocations(
     query: ClaimQuery, choice: tuple[int, ...], picks: tuple[int, ...], board: SearchSpace, node: str
 ) -> tuple[AllocationResult, ...]:
-    chosen = [asks[position].alternative for asks, position in zip(query.asks, choice, strict=True)]
+    chosen = query.alternatives(choice)
     written, start = [], 0
     for claim in query.claims:
         end = start + len(claim.requests)

@@ -1,11 +1,12 @@
 """The claims of a pod, prepared once for its class so that many nodes can be evaluated."""
 
 from collections.abc import Hashable, Iterable, Sequence
+from operator import attrgetter, getitem
 
 import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Answer
-from dra_scheduling.allocation.claim_requests import ParsedClaim
+from dra_scheduling.allocation.claim_requests import Alternative, ParsedClaim
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.allocation.flat_requests import FlatRequest, RequestFrame, asks_of, frame_of
 from dra_scheduling.allocation.node_answers import NodeAnswers
@@ -18,6 +19,7 @@ from dra_scheduling.devices.selector_evaluation import learn
 
 MAX_KEPT_FRAMES = 256
 MAX_KEPT_ANSWERS = 16_384
+_alternative_of = attrgetter("alternative")
 
 
 class NodeDevices(msgspec.Struct, frozen=True):
@@ -93,6 +95,10 @@ class ClaimQuery:
             ]
             found = self._frames[choice] = frame_of(chosen, self.rules)
         return found
+
+    def alternatives(self, choice: tuple[int, ...]) -> list[Alternative]:
+        """Return one alternative a request, given by position."""
+        return list(map(_alternative_of, map(getitem, self.asks, choice)))
 
     def learn(self, pools: Iterable[PoolOnNode], is_late: IsLate) -> bool:
         """Put all selectors to the devices of the pools; return whether there was time for it."""

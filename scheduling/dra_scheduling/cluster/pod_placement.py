@@ -70,10 +70,10 @@ def nodes_meant_for(cluster: Cluster, pod: Pod) -> list[str]:
 def decide_pod(cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
     """Return what the nodes say to the pod, and the search steps that this took. Nothing is assumed."""
     resolved = usable_claims(cluster, pod)
-    if isinstance(resolved, Refusal):
+    if not isinstance(resolved, ResolvedClaims):
         return waiting(pod, resolved), 0
     pod_class = class_of(cluster, pod, resolved)
-    if isinstance(pod_class, Refusal):
+    if not isinstance(pod_class, PodClass):
         return _refused(pod, pod_class, _wake_of_claims(resolved)), 0
     return _place(cluster, pod, resolved, pod_class, budget, hints)
 
@@ -93,7 +93,7 @@ def _place(
     if not own and not hints.failed and hints.within is None and cluster.pod_classes.is_mixed(len(cluster.nodes)):
         judged = judge_by_kinds(cluster.node_kinds, pod_class, budget)
     best, steps = judged or _judge(cluster, pod_class, devices, budget, (own, hints))
-    if isinstance(best, Summary):
+    if not isinstance(best, str):
         if best.is_unknown:
             return _undecided(pod, best, _wake_of_claims(resolved), steps, is_late=budget.is_late()), steps
         return _nowhere(cluster, pod, pod_class, best, _wake_of_claims(resolved)), steps
@@ -148,11 +148,7 @@ def _assignment(pod: Pod, node: str, resolved: ResolvedClaims, placement: NodePl
     extended = _extended(pod, placement, found)
     if not resolved.claims:
         return Assignment(pod=pod, node=node, claims=(), claim_keys=(), extended=extended)
-    planned = {
-        item.claim.key: with_share_ids(allocation, item.claim.metadata.uid)
-        for item, allocation in zip(resolved.unallocated, found, strict=False)
-    }
-    claims, keys = _claim_allocations(resolved, planned)
+    claims, keys = _claim_allocations(resolved, found)
     return Assignment(pod=pod, node=node, claims=claims, claim_keys=keys, extended=extended)
 
 
@@ -186,15 +182,19 @@ def _with_volumes(cluster: Cluster, assignment: Assignment) -> Assignment:
 
 
 def _claim_allocations(
-    resolved: ResolvedClaims, planned: dict[ObjectKey, AllocationResult]
+    resolved: ResolvedClaims, found: Sequence[AllocationResult]
 ) -> tuple[tuple[ResourceClaimAllocation, ...], tuple[ObjectKey, ...]]:
     """Return an entry for every claim of the pod: the binder adds the pod as a consumer of allocated ones, too."""
     claims: list[ResourceClaimAllocation] = []
     keys: list[ObjectKey] = []
+    planned: dict[ObjectKey, AllocationResult] = {}
     for item in resolved.claims:
-        allocation = item.allocation or planned[item.claim.key]
-        claims.append(ResourceClaimAllocation(item.name, allocation, item.claim.metadata.uid))
-        keys.append(item.claim.key)
+        key, uid = item.claim.key, item.claim.metadata.uid
+        if item.allocation is None and key not in planned:
+            # `found` is in the order of `resolved.unallocated`.
+            planned[key] = with_share_ids(found[len(planned)], uid)
+        claims.append(ResourceClaimAllocation(item.name, item.allocation or planned[key], uid))
+        keys.append(key)
     return tuple(claims), tuple(keys)
 
 

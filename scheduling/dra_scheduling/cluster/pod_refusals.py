@@ -52,7 +52,7 @@ def class_of(cluster: Cluster, pod: Pod, resolved: ResolvedClaims) -> PodClass |
         or _sharing_refusal(cluster, pod, resolved)
         or cluster.pod_classes.class_of(pod, resolved, cluster.classes)
     )
-    if isinstance(found, Refusal):
+    if not isinstance(found, PodClass):
         # Repairing a claim would not help a pod that a rule refuses anyway.
         return cluster.pod_classes.rule_refusal(pod) or found
     if found.refusal is None and isinstance(limit := cluster.limits.verdict(pod), Refusal):

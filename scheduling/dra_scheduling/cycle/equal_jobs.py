@@ -86,7 +86,7 @@ class EqualJobs:
 
     def after_turn(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
         """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
-        refused = [one for one in found if isinstance(one, Unschedulable)]
+        refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
         if not is_refused:
             self._chances.outdate()

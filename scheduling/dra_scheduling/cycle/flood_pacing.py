@@ -81,7 +81,7 @@ class FloodPacing:
 
     def after_turn(self, tenant: str, placed_kind: str | None) -> bool:
         """Count a turn that placed a pod of that kind, or none; return whether it was dear."""
-        terms = self._crowds.setdefault(tenant, _Flood(FloodTerms())).terms
+        terms = (self._crowds.get(tenant) or self._crowds.setdefault(tenant, _Flood(FloodTerms()))).terms
         is_dear = placed_kind not in terms.kinds
         if is_dear and placed_kind is not None:
             terms.kinds = (*terms.kinds[1 - KNOWN_KINDS :], placed_kind)

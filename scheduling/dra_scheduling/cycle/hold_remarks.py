@@ -23,8 +23,9 @@ _OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
 
 def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
     """Return in words the first place that is held for others and could help a refused job; empty if there is none."""
-    has_places = len(cluster.holds) > cluster.holds.count_of(RESERVATION)
-    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if has_places else None
+    if not cluster.holds or len(cluster.holds) == cluster.holds.count_of(RESERVATION):
+        return ""
+    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
     if outcome is None or not outcome.wake & PLACE_FREED:
         return ""
     if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in outcome.reasons):

@@ -77,6 +77,12 @@ def _profile(spendings: tuple[Spending, ...], companies: tuple[Company, ...]) ->
     return AvailabilitySignature(spendings, companies)
 
 
+@lru_cache(maxsize=4096)
+def _only_free(free: int) -> FreeDevices:
+    """Return one object for a mask, so that what was found out for it holds again once a trial is rolled back."""
+    return FreeDevices(free=free)
+
+
 class PoolOnNode(OldNodePool):
     """The devices of one pool that a node reaches, in the order of slice names and then of the slices' own lists.
 
@@ -176,8 +182,10 @@ class PoolOnNode(OldNodePool):
                 shared = self._named(taken.shared)
                 free &= ~shared | self.shareable
                 charged = shared & self.shareable
-        rooms = self._rooms(taken, charged) if self.shareable else {}
         profile = self.profile
+        if profile is NO_PROFILE and not self.shareable:
+            return _only_free(free)
+        rooms = self._rooms(taken, charged) if self.shareable else {}
         if not profile.consumers | profile.sharers:
             return FreeDevices(free=free, rooms=rooms, charged=charged)
         state = CounterState({}) if taken is None else self.pool.counter_state(taken)

@@ -149,8 +149,13 @@ def _lone_signature(pool: SeenPool, wish: DeviceCriteria, free_devices: FreeDevi
     """Return a signature of counts alone. Refusals tell how many devices are too full for another share."""
     verdict, available = pool.verdict(wish), pool.available_for(wish, free_devices)
     full = verdict.usable & free_devices.free & ~available
-    content = (pool.key.driver, available.bit_count(), pool.has_conditions, verdict.numbers, full.bit_count())
-    return PoolSignature(_interned_content(content), available, ())
+    return _counted((pool.key.driver, pool.has_conditions, full.bit_count()), verdict, available)
+
+
+@lru_cache(maxsize=4096)
+def _counted(facts: Hashable, verdict: SelectorMasks, available: int) -> PoolSignature:
+    """Return the signature for all pools with these devices: one that fills up goes the way of the one before."""
+    return PoolSignature(_interned_content((facts, available.bit_count(), verdict.numbers)), available, ())
 
 
 def _kept(pool: SeenPool, asking: InterestedClaims, masks: Sequence[tuple[SelectorMasks, int]]) -> int:

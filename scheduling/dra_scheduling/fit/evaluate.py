@@ -166,6 +166,6 @@ def find_placement(
     host.reporter = reporter
     checks = pod_class.checks if state.is_guarded else pod_class.plain_checks
     refusal = first_refusal(checks, state) or first_resource_refusal(pod_class.resource_checks, host)
-    if isinstance(host.result, Impossible | Exhausted):
+    if host.result is not None and not isinstance(host.result, Allocated):
         return host.result
     return refusal or NodePlacement(host.need, host.result)

@@ -178,10 +178,10 @@ class NodeHost(ResourceHost):
         else:
             answer = survey(query, place, self._pools, self._ledger, budget.share, budget.is_late)
             self.steps += answer.steps
-        if isinstance(answer, Exhausted):
-            self.is_undecided, self.is_postponed = True, budget.share < budget.each or answer.is_late
-        else:
+        if type(answer) is Chosen or isinstance(answer, Impossible):
             cached.keep(place.name, answer)
+        else:
+            self.is_undecided, self.is_postponed = True, budget.share < budget.each or answer.is_late
         return answer
 
     def _refreshed(self, query: ClaimQuery) -> NodeAnswers:

@@ -55,8 +55,12 @@ class ShareTable(msgspec.Struct, frozen=True, kw_only=True):
         """Return the largest part of its entitlement that a queue holds; an unlimited one counts as the cluster."""
         largest = 0.0
         for resource, amount in held.items():
-            base, total = entitled.get(resource, 0), self.total.get(resource) or NANO_PER_UNIT
-            part = amount / (total if base >= INFINITE else base) if base else 1 + NO_SHARE_PENALTY * (amount / total)
+            base = entitled.get(resource, 0)
+            if 0 < base < INFINITE:
+                part = amount / base
+            else:
+                total = self.total.get(resource) or NANO_PER_UNIT
+                part = amount / total if base else 1 + NO_SHARE_PENALTY * (amount / total)
             if amount > 0 and part > largest:
                 largest = part
         return largest
