@@ -1,14 +1,19 @@
 """Pods that ask for the same share what nodes said to one of them."""
 
+from types import SimpleNamespace
+
 import msgspec
+import pytest
 
 from dra_builders import worlds
 from dra_builders.values import claim, container, driver_class, pod, request
 from dra_scheduling.allocation.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.cycle.likenesses import kind_of
 from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
 from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.fit.rules import EMPTY_VIEW, RULES
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.volume_sources import Volume
 from dra_scheduling.wire import read_as
@@ -32,6 +37,26 @@ def test_the_volume_that_the_server_gives_every_pod_does_not_tell_pods_apart() -
     world = Cluster()
     first, second = (with_volume(pod(name), f"kube-api-access-{name}") for name in ("a", "b"))
     assert pod_class(world, first) is pod_class(world, second)
+
+
+@pytest.mark.parametrize("rule", [one for one in RULES if one.signs_only_spec], ids=lambda rule: rule.name)
+def test_a_rule_that_is_signed_once_for_replicas_reads_nothing_in_which_they_may_differ(rule) -> None:
+    main = {"name": "main", "ports": [{"containerPort": 80}], "volumeMounts": [{"bindMountOptions": ["noexec"]}]}
+    spec = {"hostNetwork": True, "containers": [main], "initContainers": [{**main, "restartPolicy": "Always"}]}
+    item = read_as(Pod, {"metadata": {"name": "p"}, "spec": spec})
+    shared = msgspec.structs.asdict(item.spec)
+    del shared["volumes"], shared["resource_claims"]
+    assert rule.signature(SimpleNamespace(spec=SimpleNamespace(**shared)), None) == rule.signature(item, EMPTY_VIEW)
+
+
+def test_the_kind_of_a_pod_does_not_depend_on_which_class_was_asked_for_last() -> None:
+    world = Cluster()
+    pods = [wanting(1), wanting(2), wanting(1)]
+    fresh = [kind_of(Cluster(), one) for one in pods]
+    assert fresh[0] == fresh[2] != fresh[1]
+    for asked in pods:
+        pod_class(world, asked)
+        assert [kind_of(world, one) for one in pods] == fresh
 
 
 def test_pods_that_want_different_amounts_have_different_shapes() -> None:
