@@ -21,10 +21,8 @@ SWITCH_INTERVAL = 0.0005
 IDLE_SECONDS = 60.0
 LONG_SECONDS = 0.1
 """Of calls of `decide` that take longer the loop is told."""
-TURNS_PER_SECOND, TURNS_AT_ONCE = 10.0, 40.0
+TURNS_PER_SECOND, TURNS_AT_ONCE = 40.0, 20.0
 """In a stream of events the thread lets some gather: waking up costs more than taking one in."""
-LEVEL_PAUSE = 0.025
-"""It rests only so long while there is something to decide."""
 BATCH = 5_000
 STEPS = 50_000
 """After so many search steps, half a second or so, events are taken in."""
@@ -78,8 +76,8 @@ class SchedulingThread(threading.Thread):
         turns = TokenBucket(rate=TURNS_PER_SECOND, burst=TURNS_AT_ONCE, clock=monotonic)
         try:
             while self.turn(self.patience()):
-                if not self._scheduler.is_busy:
-                    self._let_gather(turns)
+                while not self._scheduler.is_busy and not turns.take():
+                    self._host.sleep_in_thread(turns.wait())
         except BaseException as error:
             self._calls.failed(error)
             raise
@@ -110,12 +108,6 @@ class SchedulingThread(threading.Thread):
             self._has_asked = True
             self._calls.ask_level()
         return True
-
-    def _let_gather(self, turns: TokenBucket) -> None:
-        while not turns.take():
-            self._host.sleep_in_thread(LEVEL_PAUSE if self._has_asked else turns.wait())
-            if self._has_asked:
-                return
 
     def _decide(self) -> None:
         # Not before: while lists are taken in, both threads are busy, and every switch is a loss.
