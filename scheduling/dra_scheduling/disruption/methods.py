@@ -7,7 +7,7 @@ import msgspec
 
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.reasons import in_short
-from dra_scheduling.disruption.candidates import Candidate, Ineligible
+from dra_scheduling.disruption.candidates import Candidate, Ineligible, consolidate_after
 from dra_scheduling.disruption.disruption_budgets import Tally, allowed
 from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.drift import Drift
@@ -79,6 +79,12 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
         return Allowance(self.tallies, reason, self.now)
 
     @property
+    def idle(self) -> tuple[Candidate, ...]:
+        """The nodes without pods that will go if they stay so."""
+        empty = (one for one in self.candidates if not one.moved and not one.protection)
+        return tuple(one for one in empty if consolidate_after(one.pool) is not None)
+
+    @property
     def is_late(self) -> bool:
         """Whether no further node is to be looked at this time."""
         return self.options.budget.is_late()
@@ -121,7 +127,7 @@ def several_nodes(search: Search) -> Decision | None:
     least, most = 2, len(found)
     while least <= most and not search.is_late:
         number = (least + most) // 2
-        decision = consolidation(search.view, found[:number], search.options)
+        decision = consolidation(search.view, found[:number], search.options, search.idle)
         if isinstance(decision, Decision):
             best, least = decision, number + 1
         else:
@@ -134,7 +140,7 @@ def single_node(search: Search) -> Decision | None:
     allowance = search.allowance(UNDERUTILIZED)
     for one in _turned(search, _underutilized(search)):
         if allowance.left(one) and not search.is_late:
-            decision = consolidation(search.view, [one], search.options)
+            decision = consolidation(search.view, [one], search.options, search.idle)
             if isinstance(decision, Decision):
                 return decision
             # What a search says that ran out of time need not be so.
@@ -160,18 +166,26 @@ def shut(search: Search) -> Iterator[Ineligible]:
 
 
 @old_arguments(outlook="view")
-def consolidation(view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions) -> Decision | str:
+def consolidation(
+    view: DisruptionView, group: Sequence[Candidate], options: WhatIfOptions, idle: Sequence[Candidate] = ()
+) -> Decision | str:
     """Return how these nodes can go for less money than they cost, or in words why they cannot.
 
-    There are no words where that may change by itself: a pod would go to a node that is not initialized yet.
+    There are no words where that may change by itself: a pod would go to a node that is not initialized yet, or
+    keep one of the `idle` ones for no less money, which go without an eviction.
     """
     with simulation(view, [one.node.name for one in group], options) as scenario:
-        return _consolidated(scenario, group)
+        if not scenario.is_possible:
+            return scenario.obstacle if scenario.stuck else ""
+        taken = {move.node for move in scenario.moves}
+        used = [one for one in idle if one.node.name in taken]
+        kept = _total(used)
+        if kept is None or (used and kept >= (_total(group) or 0.0)):
+            return ""
+        return _consolidated(scenario, group, kept)
 
 
-def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate]) -> Decision | str:
-    if not scenario.is_possible:
-        return scenario.obstacle if scenario.stuck else ""
+def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate], kept: float) -> Decision | str:
     opened = scenario.opened
     if not opened:
         return _with_places(UNDERUTILIZED, group, scenario)
@@ -184,7 +198,7 @@ def _consolidated(scenario: SchedulingSimulation, group: Sequence[Candidate]) ->
     names = {machine.name for machine in host.spec.table.members(host.types)}
     # Several nodes that end in one of a type that one of them has already had better lose only the others.
     equivalent = [one.price for one in group if one.instance_type in names and one.price is not None]
-    limit = min([total, *equivalent]) if len(group) > 1 else total
+    limit = min([total - kept, *equivalent]) if len(group) > 1 else total - kept
     # Of spot capacity there is always something cheaper, and less certain.
     spared = SPOT_TYPES if any(one.is_spot for one in group) else ()
     if not keep_cheaper(host, limit, scenario.context, but_not=spared):

@@ -54,6 +54,19 @@ def test_a_node_goes_if_its_pods_have_room_elsewhere() -> None:
     assert decision.message == "its pods have room on b"
 
 
+@pytest.mark.parametrize(("idle", "goes"), [("gpu-1", True), ("gpu-2", False), ("gpu-4", False)])
+def test_pods_move_to_a_node_that_has_just_become_empty_only_if_it_costs_less(idle: str, *, goes: bool) -> None:
+    fleet = Fleet()
+    fleet.node("a", "gpu-2")
+    fleet.node("b", idle)
+    fleet.pod("one", "a", gpus=1)
+
+    activity = NodeActivity(changed={"b": seconds_of(NOW)})
+    decision = next_decision(DisruptionView(fleet.cluster), OPTIONS, activity=activity)
+
+    assert (decision and (gone(decision), decision.created)) == ((["a"], ()) if goes else None)
+
+
 def test_a_node_that_costs_less_takes_the_place_of_one_that_is_too_large() -> None:
     fleet = Fleet()
     fleet.node("a", "gpu-4")
