@@ -18,7 +18,7 @@ from dra_scheduling.model.persistent_volumes import PersistentVolume, Persistent
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.queues import Queue, QueueUsage
-from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import CSINode
 
 BY_KIND: Mapping[Kind, Resource] = {kind.model: Resource.of(kind.model) for kind in REGISTRY}
@@ -42,6 +42,7 @@ POD_GROUPS = BY_KIND[PodGroup]
 NODE_POOLS = BY_KIND[NodePool]
 NODE_CLAIMS = BY_KIND[NodeClaim]
 INSTANCE_TYPES = BY_KIND[InstanceType]
+DEVICE_CLASSES = BY_KIND[DeviceClass]
 TAINT_RULES, BETA_TAINT_RULES = (Resource.of(DeviceTaintRule, one) for one in KIND_OF[DeviceTaintRule].versions)
 
 WATCHED = tuple(BY_KIND[kind.model] for kind in REGISTRY if not kind.is_optional)
@@ -71,3 +72,5 @@ class WatchedKinds(NamedTuple):
 
 EVERY_KIND = WatchedKinds()
 LAUNCHER_KINDS = WatchedKinds((NODES,), (INSTANCE_TYPES, NODE_CLAIMS))
+LIMIT_KINDS = (NODE_POOLS, DEVICE_CLASSES)
+"""What a launcher needs besides to check a NodePool's limits."""

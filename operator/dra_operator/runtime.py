@@ -16,7 +16,14 @@ from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Election, Leadership, has_work, leader_name, provider_role
-from dra_operator.api.permissions import Permission, missing, needed, needed_by_provider, needed_in_management_cluster
+from dra_operator.api.permissions import (
+    Permission,
+    kinds_of_provider,
+    missing,
+    needed,
+    needed_by_provider,
+    needed_in_management_cluster,
+)
 from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
 from dra_operator.host import HOST, OperatorHost, monotonic
 from dra_operator.logs import announce, log
@@ -238,6 +245,7 @@ class Runtime:
                 recorder=recorder,
                 leadership=self._leaderships[name],
                 features=self.settings.feature_gates,
+                progress=self._progress,
             )
         bad_input = BadInput(recorder, self._pod_refused(), self._supply())
         device_problems = DeviceProblems(recorder, self.view.pool_problem)
@@ -317,8 +325,11 @@ class Runtime:
                 cache=self.cache,
                 recorder=recorder,
                 leadership=leadership,
+                progress=self._progress,
             )
-        return KwokRole(self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership)
+        return KwokRole(
+            self.settings, api=api, cache=self.cache, recorder=recorder, leadership=leadership, progress=self._progress
+        )
 
     def _pod_refused(self) -> PodRefused | None:
         scheduler = self._roles.get(Role.SCHEDULER)
@@ -334,6 +345,8 @@ class Runtime:
         outdated: tuple[str, ...] = ()
         while True:
             try:
+                if self._provider is not None:
+                    self._kinds = await kinds_of_provider(api)
                 lines = await unserved(api, self._kinds)
                 self._optional = await optional(api, self._kinds)
                 outdated = await too_old(api)

@@ -48,7 +48,8 @@ class Site:
     def add_machine(self, name: str, *replaced: str) -> None:
         notes = {"dra-scheduler.dev/replaces": json.dumps({"nodeClaims": replaced})} if replaced else {}
         spec = node_pool(1)["spec"]["template"]["spec"]
-        self.stored.create(manifest("karpenter.sh/v1", "NodeClaim", name, {"annotations": notes}, spec=spec))
+        meta = {"annotations": notes, "finalizers": ["dra-scheduler.dev/instance"]}
+        self.stored.create(manifest("karpenter.sh/v1", "NodeClaim", name, meta, spec=spec))
 
     @property
     def broken(self) -> str:

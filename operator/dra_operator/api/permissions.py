@@ -17,6 +17,8 @@ from dra_operator.api_resources import (
     EVICTION_RECORDS,
     HOLD_SETS,
     INSTANCE_TYPES,
+    LAUNCHER_KINDS,
+    LIMIT_KINDS,
     NODE_CLAIMS,
     NODE_POOLS,
     NODES,
@@ -30,6 +32,7 @@ from dra_operator.api_resources import (
     WATCHED,
     WatchedKinds,
 )
+from dra_operator.logs import log
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
 from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
@@ -90,6 +93,14 @@ def needed_by_provider(settings: Settings, provider: str, watched: Iterable[Reso
     """Return what a program needs that runs the provider of that name, and no role."""
     watches = (_on(resource, verb) for resource in watched for verb in ("list", "watch"))
     return (*watches, *_for_launcher(), *_for_leases(settings, (provider_role(provider),)))
+
+
+async def kinds_of_provider(api: Api) -> WatchedKinds:
+    """Return what a provider's program watches. With the rules of 0.5.0 it runs on. Raises `ApiError`."""
+    if lacking := await missing(api, (_on(one, verb) for one in LIMIT_KINDS for verb in ("list", "watch"))):
+        log("launcher").warning("the limits of NodePools are not checked before a launch", problems=lacking)
+        return LAUNCHER_KINDS
+    return LAUNCHER_KINDS._replace(optional=(*LAUNCHER_KINDS.optional, *LIMIT_KINDS))
 
 
 def _for_leases(settings: Settings, roles: Iterable[str]) -> list[Permission]:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine
 from contextlib import suppress
 
 from dra_kube.api import Api
+from dra_kube.resources import Kind
 from dra_kube.retry import Backoff
 from dra_operator.api.events import Recorder
 from dra_operator.api.leases import Leadership
@@ -17,6 +18,7 @@ from dra_operator.providers.known_machines import KnownMachines
 from dra_operator.providers.machine_port import MachineProvider, ProviderError
 from dra_operator.providers.machine_steps import MachineSteps
 from dra_operator.providers.offering_choice import NO_CAPACITY, OfferingChoice
+from dra_operator.providers.pool_limits import OVER_POOL_LIMIT, PoolLimitCheck
 from dra_operator.providers.writer import LaunchWriter
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness
@@ -32,6 +34,7 @@ from dra_scheduling.wire import KubernetesObject
 
 WORKERS = 16
 PROVIDER_PAUSES = Backoff(0.2, 60.0)
+UNCHOSEN = frozenset({NO_CAPACITY, OVER_POOL_LIMIT})
 
 _log = log("launcher")
 
@@ -40,6 +43,7 @@ class Launcher:
     """A role that launches and removes the machines of one provider. Lives on the event loop.
 
     `delay` says for how many seconds more a NodeClaim is not to be launched; `math.inf` until it changes.
+    `progress` returns the resource version up to which every change of a kind is in the cache.
     """
 
     def __init__(  # noqa: PLR0913  what every role gets
@@ -52,6 +56,7 @@ class Launcher:
         leadership: Leadership,
         features: Features = DEFAULT_FEATURES,
         delay: Callable[[NodeClaim], float] = lambda _: 0.0,
+        progress: Callable[[Kind], int] | None = None,
     ) -> None:
         self._provider = provider
         self._cache = cache
@@ -63,6 +68,7 @@ class Launcher:
         self._machines = machines = KnownMachines(provider, self._machine_changed)
         freshness = Freshness(api, cache)
         self._choice = choice = OfferingChoice(provider.name, writer, types=types, cache=cache, freshness=freshness)
+        self._limits = PoolLimitCheck(writer, cache=cache, freshness=freshness, features=features, progress=progress)
         self._steps = MachineSteps(
             provider, writer, machines=machines, choice=choice, types=types, cache=cache, freshness=freshness
         )
@@ -75,6 +81,7 @@ class Launcher:
 
     def changed(self, value: KubernetesObject) -> None:
         """Have everything looked at that the object concerns."""
+        self._limits.changed(value)
         match value:
             case NodeClaim():
                 self._steps.claims.set(ObjectKey("", value.name), filter(None, (value.status.provider_id,)))
@@ -89,6 +96,7 @@ class Launcher:
 
     def removed(self, value: KubernetesObject) -> None:
         """Have everything looked at that the object concerned."""
+        self._limits.removed(value)
         match value:
             case NodeClaim():
                 self._claim_gone(value)
@@ -180,8 +188,9 @@ class Launcher:
         if is_ours:
             return await self._steps.of_claim(claim)
         if is_pending:
-            return await self._choice.take(claim)
-        if launched is not None and launched.reason == NO_CAPACITY and not claim.metadata.is_deleting:
+            pause = await self._limits.hold_back(claim)
+            return await self._choice.take(claim) if pause is None else pause
+        if launched is not None and launched.reason in UNCHOSEN and not claim.metadata.is_deleting:
             # No offering was chosen, so there is none to back off first.
             await self._writer.delete_claim(claim)
         return 0.0

@@ -137,7 +137,7 @@ PLANNERS = (SCHEDULER, NODECLAIMS, KWOK, CLUSTER_API)
 REGISTRY: tuple[ApiKind, ...] = (
     _kind(Node, "v1", "nodes", (*NODE_ROLES, CLUSTER_API)),
     _kind(Namespace, "v1", "namespaces", (SCHEDULER,)),
-    _kind(DeviceClass, "resource.k8s.io/v1", "deviceclasses", (SCHEDULER, BINDER)),
+    _kind(DeviceClass, "resource.k8s.io/v1", "deviceclasses", (SCHEDULER, BINDER, KWOK, CLUSTER_API)),
     _kind(ResourceSlice, "resource.k8s.io/v1", "resourceslices", NODE_ROLES),
     _kind(ResourceClaim, "resource.k8s.io/v1", "resourceclaims", (SCHEDULER, BINDER), "namespaced"),
     _kind(ResourceClaimTemplate, "resource.k8s.io/v1", "resourceclaimtemplates", (SCHEDULER, BINDER), "namespaced"),
@@ -169,7 +169,7 @@ REGISTRY: tuple[ApiKind, ...] = (
     _kind(Pod, "v1", "pods", (*NODE_ROLES, PODGROUPS), "namespaced"),
     # Kubernetes 1.36 has them as a beta that is off, and 1.37 as v1.
     _kind(DeviceTaintRule, "resource.k8s.io/v1,v1beta2", "devicetaintrules", (SCHEDULER,), "optional"),
-    _kind(NodePool, "karpenter.sh/v1", "nodepools", (SCHEDULER, NODECLAIMS), "optional"),
+    _kind(NodePool, "karpenter.sh/v1", "nodepools", PLANNERS, "optional"),
     _kind(InstanceType, "dra-scheduler.dev/v1alpha1", "instancetypes", PLANNERS, "optional"),
     _kind(NodeClaim, "karpenter.sh/v1", "nodeclaims", PLANNERS, "optional"),
     _kind(DaemonSet, "apps/v1", "daemonsets", (SCHEDULER,), "optional namespaced"),

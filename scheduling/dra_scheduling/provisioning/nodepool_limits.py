@@ -1,5 +1,7 @@
 """The limits of NodePools: what their nodes may have in all, devices included."""
 
+from collections.abc import Iterable
+
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.bits import members
@@ -93,6 +95,15 @@ class Limits:
                     for name, amount in self._amounts_of(template, claim, table).items():
                         left[name] += sign * amount
         return left
+
+    def exceeded_by(self, template: PoolTemplate, claims: Iterable[NodeClaim]) -> list[str]:
+        """Return the limited resources of which these NodeClaims have too much in the pool, sorted."""
+        table, left = self._cluster.inventory.table(template), dict(template.limits)
+        for claim in claims:
+            if self._is_to_count(template, claim):
+                for name, amount in self._amounts_of(template, claim, table).items():
+                    left[name] -= amount
+        return sorted(name for name, amount in left.items() if amount < 0)
 
     def _total_of(self, template: PoolTemplate, table: MachineTable) -> dict[str, int]:
         return template.limits if self._without is None else self._without.left_of(template, table)

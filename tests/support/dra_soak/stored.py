@@ -90,6 +90,11 @@ def live_machines(stored: Stored) -> dict[str, dict]:
     return {key[1]: one for key, one in stored.of("NodeClaim").items() if "deletionTimestamp" not in one["metadata"]}
 
 
+def is_launched(claim: dict) -> bool:
+    """Whether a provider has taken the NodeClaim, and so makes a machine."""
+    return "dra-scheduler.dev/instance" in claim["metadata"].get("finalizers", ())
+
+
 def machine_limit(stored: Stored) -> int:
     return sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
 

@@ -8,6 +8,13 @@
 - apiGroups: [karpenter.sh]
   resources: [nodeclaims]
   verbs: [get, list, watch]
+# To check a NodePool's limits before a launch.
+- apiGroups: [karpenter.sh]
+  resources: [nodepools]
+  verbs: [get, list, watch]
+- apiGroups: [resource.k8s.io]
+  resources: [deviceclasses]
+  verbs: [get, list, watch]
 # Launches NodeClaims, and deletes the node that a machine leaves behind.
 - apiGroups: [karpenter.sh]
   resources: [nodeclaims]

@@ -11,6 +11,13 @@
 - apiGroups: [karpenter.sh]
   resources: [nodeclaims]
   verbs: [get, list, watch]
+# To check a NodePool's limits before a launch.
+- apiGroups: [karpenter.sh]
+  resources: [nodepools]
+  verbs: [get, list, watch]
+- apiGroups: [resource.k8s.io]
+  resources: [deviceclasses]
+  verbs: [get, list, watch]
 # As a provider: launches NodeClaims, and takes the machines away again.
 - apiGroups: [karpenter.sh]
   resources: [nodeclaims]

@@ -1,7 +1,10 @@
 """The role `cluster-api`: the launcher, with Cluster API as its provider."""
 
+from collections.abc import Callable
+
 from dra_access.connection import Connection
 from dra_access.errors import NoAccessError
+from dra_kube.resources import Kind
 from dra_operator.api.client import HttpApi
 from dra_operator.api.credentials import open_connection
 from dra_operator.api.events import Recorder
@@ -25,7 +28,7 @@ def management_connection(settings: Settings) -> Connection | None:
 class ClusterApiRole(Launcher):
     """Launches NodeClaims as Machines: through `management`, or without one in this cluster."""
 
-    def __init__(
+    def __init__(  # noqa: PLR0913  what every role gets
         self,
         settings: Settings,
         *,
@@ -34,12 +37,15 @@ class ClusterApiRole(Launcher):
         cache: Cache,
         recorder: Recorder,
         leadership: Leadership,
+        progress: Callable[[Kind], int] | None = None,
     ) -> None:
         self._connection = management
         self.management = HttpApi(management) if management else api
         self._cluster_api = provider = ClusterApiProvider(settings, management=self.management, workload=api)
         gates = settings.feature_gates
-        super().__init__(provider, api=api, cache=cache, recorder=recorder, leadership=leadership, features=gates)
+        super().__init__(
+            provider, api=api, cache=cache, recorder=recorder, leadership=leadership, features=gates, progress=progress
+        )
 
     def problems(self) -> tuple[str, ...]:
         """Return why the management cluster cannot be used, one line each."""

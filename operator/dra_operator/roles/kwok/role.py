@@ -2,11 +2,12 @@
 
 import asyncio
 import math
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from enum import Enum, auto
 from typing import NamedTuple
 
 from dra_kube.api import Api
+from dra_kube.resources import Kind
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api.leases import Leadership
 from dra_operator.host import monotonic
@@ -57,7 +58,14 @@ class KwokRole:
     """Everything that the role is made of. Lives on the event loop."""
 
     def __init__(
-        self, settings: Settings, *, api: Api, cache: Cache, recorder: Recorder, leadership: Leadership
+        self,
+        settings: Settings,
+        *,
+        api: Api,
+        cache: Cache,
+        recorder: Recorder,
+        leadership: Leadership,
+        progress: Callable[[Kind], int] | None = None,
     ) -> None:
         self._usual = usual(settings)
         self._cache = cache
@@ -78,6 +86,7 @@ class KwokRole:
             leadership=leadership,
             features=settings.feature_gates,
             delay=self._launch_delay,
+            progress=progress,
         )
         self._boot = NodeBoot(writer, index=index, catalogue=catalogue, pauses=pauses, recorder=recorder)
         self._drivers = Drivers(writer, index=index, catalogue=catalogue, pauses=pauses, freshness=freshness)

@@ -10,7 +10,7 @@ from dra_histories.checker.books import Books, Member, has
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
-from dra_soak.stored import Stored, claim_names, devices_of, is_finished, live_machines, machine_limit
+from dra_soak.stored import Stored, claim_names, devices_of, is_finished, is_launched, live_machines, machine_limit
 
 Faults = Iterator[tuple[str, str]]
 
@@ -143,14 +143,13 @@ class Safety:
                 yield "device", f"{raw['metadata']['name']} is bound, and loses its claim {old['metadata']['name']}"
 
     def _node_claim(self, old: dict | None, new: dict | None) -> Faults:
-        if old is None:
+        if new and is_launched(new) and not (old and is_launched(old)):
             self._counts["machines"] += 1
             alive = live_machines(self._stored)
-            if len(alive.keys() - {name for one in alive.values() for name in _replaced_by(one)}) > machine_limit(
-                self._stored
-            ):
+            replaced = {name for one in alive.values() for name in _replaced_by(one)}
+            if sum(is_launched(alive[name]) for name in alive.keys() - replaced) > machine_limit(self._stored):
                 yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
-        elif "deletionTimestamp" not in old["metadata"] and (new is None or "deletionTimestamp" in new["metadata"]):
+        elif old and "deletionTimestamp" not in old["metadata"] and (new is None or "deletionTimestamp" in new["metadata"]):
             node = old["metadata"]["name"]
             if not self._stored.is_ours and all(_has_gang(books, node) for books in self._views()):
                 yield "right", f"the NodeClaim {node} is deleted under a running gang"
