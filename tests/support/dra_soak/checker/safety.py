@@ -149,7 +149,11 @@ class Safety:
             replaced = {name for one in alive.values() for name in _replaced_by(one)}
             if sum(is_launched(alive[name]) for name in alive.keys() - replaced) > machine_limit(self._stored):
                 yield "limit", f"{new['metadata']['name']} takes the NodePool over its limit"
-        elif old and "deletionTimestamp" not in old["metadata"] and (new is None or "deletionTimestamp" in new["metadata"]):
+        elif (
+            old
+            and "deletionTimestamp" not in old["metadata"]
+            and (new is None or "deletionTimestamp" in new["metadata"])
+        ):
             node = old["metadata"]["name"]
             if not self._stored.is_ours and all(_has_gang(books, node) for books in self._views()):
                 yield "right", f"the NodeClaim {node} is deleted under a running gang"
