@@ -15,7 +15,6 @@ from dra_binder.stops import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
 from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.revocations import pod_version
 
 NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"
 
@@ -55,8 +54,6 @@ class EvictionAttempt:
     async def _revoked(self) -> Bound | Stop | None:
         """Ask the server, not the cache: unlike a Binding, an eviction cannot name the version of the promised pod."""
         request = self._progress.request
-        if not pod_version(request):
-            return None
         return binding_state(request, await read_pod(self._ports.pods, request.pod_key))
 
     async def _rehearse(self) -> Bound | Stop | None:

@@ -5,9 +5,12 @@ from collections.abc import Callable
 
 import pytest
 
+from dra_apiserver.statuses import StatusError
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
+from dra_scheduling.model.revocations import POD_VERSION
+from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
 
@@ -150,5 +153,97 @@ def test_a_request_that_the_new_leader_has_seen_is_carried_out_at_the_first_atte
         assert site.bound() == {"p"}
         assert not outcome(site).get("failedAttempts")
         assert "except" in str(site.server.call("GET", f"{PODS}/p")["status"]["conditions"])
+
+    plugin_site("scheduler").run(story)
+
+
+def lose_a_request_with_its_leader(site: SmallSite) -> list[Json]:
+    """Add `p`, whose request is held while its leader dies, and `q`, which the next leader prefers."""
+
+    def befall() -> None:
+        site.add_pod("q", priorityClassName="high")
+        site.replicas[0].kill()
+
+    held = hold_requests(site, befall)
+    site.add_pod("p")
+    return held
+
+
+def test_that_of_an_older_release_fails_and_its_next_decision_is_carried_out() -> None:
+    async def story(site: SmallSite) -> None:
+        start_binder(site)
+        held = lose_a_request_with_its_leader(site)
+        await asyncio.sleep(30)
+        del held[0]["metadata"]["annotations"][POD_VERSION]
+        deliver(site, held[0])
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+        assert "revoked" in outcome(site)["reason"]
+
+        site.replicas[1].kill()
+        site.server.call("DELETE", f"{PODS}/q", {"gracePeriodSeconds": 0})
+        site.server.call("PATCH", f"{REQUESTS}/p", {"spec": {"decision": 1}}, MERGE_PATCH)
+        await asyncio.sleep(10)
+        assert site.bound() == {"p"}
+
+    plugin_site("scheduler", DRA_EVICTION="off").run(story)
+
+
+def test_that_for_a_pod_which_has_moved_to_another_shard_fails() -> None:
+    async def story(site: SmallSite) -> None:
+        start_binder(site)
+        held = lose_a_request_with_its_leader(site)
+        await asyncio.sleep(5)
+        site.server.call("PATCH", f"{PODS}/p", {"metadata": {"labels": {SHARD_LABEL: "east"}}}, MERGE_PATCH)
+        await asyncio.sleep(25)
+        deliver(site, held[0])
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    plugin_site("scheduler", DRA_SHARD="default").run(story)
+
+
+def test_a_revocation_that_failed_at_the_takeover_is_made_up_for() -> None:
+    async def story(site: SmallSite) -> None:
+        held = lose_a_request_with_its_leader(site)
+        handle, refusal = site.server.handle, StatusError(500, "InternalError", "failed calling webhook")
+        site.server.handle = lambda method, path, *rest: (  # type: ignore[method-assign]
+            (500, refusal.status) if path.endswith("/p/status") and site.loop.now < 30 else handle(method, path, *rest)
+        )
+        await asyncio.sleep(25)
+        assert site.bound() == {"q"}
+        await asyncio.sleep(30)
+        deliver(site, held[0])
+        await asyncio.sleep(10)
+        assert site.bound() == {"q"}
+
+    plugin_site(DRA_EVICTION="off").run(story)
+
+
+@pytest.mark.parametrize("deleter", ["the scheduler", "a user"])
+def test_a_creation_that_is_repeated_after_its_request_was_deleted_evicts_nobody(deleter: str) -> None:
+    async def story(site: SmallSite) -> None:
+        binder = start_binder(site)
+        site.add_pod("victim")
+        await asyncio.sleep(5)
+        site.server.call("PATCH", f"{PODS}/victim/status", {"status": {"phase": "Running"}}, MERGE_PATCH)
+        binder.stop()
+        await asyncio.sleep(5)
+        site.add_pod("p", priorityClassName="high")
+        await asyncio.sleep(5)
+        created = site.server.call("GET", f"{REQUESTS}/p")
+        again = {**created, "metadata": {name: created["metadata"][name] for name in ("name", "annotations")}}
+        if deleter == "a user":
+            site.server.call("DELETE", f"{REQUESTS}/p")
+        site.server.call("DELETE", "/api/v1/nodes/node")
+        await asyncio.sleep(5)
+        site.replicas[1].kill()
+        site.replicas[0].kill()
+        site.server.put(node_objects(NodeSet(name="node", gpus=1, has_dra=False, rack=0))[0])
+        site.server.call("POST", REQUESTS, again)
+        binder.start()
+        await asyncio.sleep(10)
+        assert "deletionTimestamp" not in site.server.call("GET", f"{PODS}/victim")["metadata"]
+        assert "revoked" in outcome(site)["reason"]
 
     plugin_site("scheduler").run(story)

@@ -26,6 +26,8 @@ RENEW_PART = 2 / 3
 RETRY_PART = 2 / 15
 RELEASE_SECONDS = 5.0
 MARGIN_SECONDS = 0.01
+SETTLED = "dra-scheduler.dev/settled"
+"""On a Lease, the `acquireTime` of the last holder that gave it back with no write on its way."""
 
 _log = log("leader")
 
@@ -130,7 +132,7 @@ class Election:
         self._seen: dict[str, Seen] = {}
         self._superior = lease_name(Role.SCHEDULER) if settings.shard else ""
         self._stands_back = self._has_predecessor = False
-        self._last_holder = ""
+        self._is_settled = True
         self._written: Json | None = None
         self._may_create_namespace = self._namespace == DEFAULT_NAMESPACE
         self.problem = ""
@@ -158,8 +160,8 @@ class Election:
                 self.problem, self._may_create_namespace = "", False
                 if is_ours:
                     if not self._leadership.is_leading:
-                        self._leadership.was_handed_over = not (self._last_holder or self._has_predecessor)
-                    self._last_holder = self._identity
+                        self._leadership.was_handed_over = self._is_settled and not self._has_predecessor
+                    self._is_settled = False
                     self._leadership.take(until=started + self._seconds * RENEW_PART)
                 else:
                     self._leadership.step_back()
@@ -208,19 +210,21 @@ class Election:
         if spec.get("holderIdentity") != self._identity:
             return True
         freed = {"holderIdentity": "", "leaseDurationSeconds": 1, "renewTime": micro_timestamp()}
+        notes = {**(lease["metadata"].get("annotations") or {}), SETTLED: spec.get("acquireTime") or ""}
         try:
-            await self._write({**lease, "spec": {**spec, **freed}})
+            await self._write({**lease, "metadata": lease["metadata"] | {"annotations": notes}, "spec": spec | freed})
         except ConflictError:
             return False
         return True
 
     async def _is_superseded(self) -> bool:
         try:
-            spec = (await self._api.request("GET", f"{self._collection}/{self._superior}")).get("spec") or {}
+            lease = await self._api.request("GET", f"{self._collection}/{self._superior}")
         except MissingError:
-            spec = {}
+            lease = {}
+        spec = lease.get("spec") or {}
         # Also after it has expired, Bindings of its holder may be on their way.
-        self._has_predecessor = bool(spec.get("holderIdentity"))
+        self._has_predecessor = not _is_settled(lease)
         before, self._stands_back = self._stands_back, not self._is_free(self._superior, spec)
         if self._stands_back and not before:
             self._log.warning("a scheduler without shards leads, so this shard waits", holder=spec["holderIdentity"])
@@ -240,8 +244,8 @@ class Election:
         except MissingError:
             return await self._create()
         spec: Json = lease.get("spec") or {}
-        self._last_holder = spec.get("holderIdentity") or ""
-        if self._last_holder != self._identity and not self._is_free(self._name, spec):
+        self._is_settled = _is_settled(lease)
+        if spec.get("holderIdentity") != self._identity and not self._is_free(self._name, spec):
             return False
         return await self._claim(lease, spec)
 
@@ -317,3 +321,9 @@ class Election:
             "renewTime": micro_timestamp(),
             "leaseTransitions": transitions,
         }
+
+
+def _is_settled(lease: Json) -> bool:
+    """Whether no write of a holder can arrive any more. Releases before 0.6.0 give a Lease back in spite of one."""
+    spec, notes = lease.get("spec") or {}, (lease.get("metadata") or {}).get("annotations") or {}
+    return not spec.get("holderIdentity") and notes.get(SETTLED, "") == (spec.get("acquireTime") or "")

@@ -27,7 +27,7 @@ def with_pod_version(request: BindRequest, version: str) -> BindRequest:
 
 
 def pod_version(request: BindRequest) -> str:
-    """Return the version of the pod when the request was written. Empty for other writers, who are never revoked."""
+    """Return the version of the pod when the request was written. Empty for other writers and older releases."""
     found = _STAMP.fullmatch(request.metadata.annotations.get(POD_VERSION, ""))
     return found[2] if found and int(found[1]) == request.spec.decision else ""
 
@@ -40,16 +40,28 @@ def revocation_of(pod: Pod) -> str:
 def revocation_text(pod: Pod, seen: BindRequest | None) -> str:
     """Return the message that revokes all requests so far but the one `seen`. What is revoked already stays so."""
     text = f"BindRequests up to pod version {pod.metadata.resource_version} are revoked"
-    return text if seen is None or is_revoked(seen, pod) else f"{text}, except {_decision(seen)}"
+    before = _REVOCATION.fullmatch(revocation_of(pod))
+    spared = seen and (before[2] if before and is_revoked(seen, pod) else _decision(seen))
+    return f"{text}, except {spared}" if spared else text
 
 
 def is_revoked(request: BindRequest, pod: Pod) -> bool:
     """Whether the pod forbids the request. An outdated pod may allow too much, never too little."""
     found = _REVOCATION.fullmatch(revocation_of(pod))
-    if found is None or not (version := pod_version(request)):
+    if found is None or found[2] == _decision(request):
         return False
-    return int(version) <= int(found[1]) and found[2] != _decision(request)
+    if version := pod_version(request):
+        return int(version) <= int(found[1])
+    # A scheduler before 0.6.0 may lead again, so only the one decision fails that may have been on its way. It writes
+    # the next over it, which raises the generation; without podUID, as in KAI's CRD, it would begin at 1 for ever.
+    return bool(request.spec.pod_uid) and (request.metadata.generation == 1 or found[2] == _decision(request, -1))
 
 
-def _decision(request: BindRequest) -> str:
-    return f"{request.metadata.uid}/{request.metadata.generation}"
+def may_come_again(request: BindRequest, pod: Pod) -> bool:
+    """Whether the pod would allow a request of ours that was deleted, if its creation arrived once more."""
+    found, version = _REVOCATION.fullmatch(revocation_of(pod)), pod_version(request)
+    return bool(version) and (found is None or int(version) > int(found[1]))
+
+
+def _decision(request: BindRequest, offset: int = 0) -> str:
+    return f"{request.metadata.uid}/{request.metadata.generation + offset}"

@@ -225,6 +225,17 @@ async def test_the_next_leader_knows_whether_the_lease_was_given_back(world: Wor
     assert (world.two.is_leading, world.two.leadership.was_handed_over) == (True, is_clean)
 
 
+async def test_a_lease_that_an_older_release_gave_back_counts_as_expired(world: World) -> None:
+    await world.one.turn()
+    await world.one.election.release()
+    # It has held the Lease since, and left the annotation as it was.
+    world.api.edit(LEASE, {"spec": {"acquireTime": "2020-01-01T00:00:00.000000Z"}})
+
+    await world.two.turn()
+
+    assert (world.two.is_leading, world.two.leadership.was_handed_over) == (True, False)
+
+
 async def test_a_leader_whose_lease_lapsed_counts_as_its_own_unclean_predecessor(world: World) -> None:
     await world.one.turn()
     assert world.one.leadership.was_handed_over

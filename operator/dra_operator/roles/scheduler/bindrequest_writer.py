@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from functools import partial
 
 import msgspec
@@ -16,14 +17,17 @@ from dra_operator.roles.scheduler.late_writes import revoke_late_writes
 from dra_operator.roles.scheduler.stored_request import InstalledCrd, StoredRequest
 from dra_operator.roles.scheduler.write_results import result_of
 from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kept_queue import with_kept_queue
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.revocations import pod_version, with_pod_version
+from dra_scheduling.model.revocations import may_come_again, pod_version, with_pod_version
+from dra_scheduling.model.shards import scheduler_of
 from dra_scheduling.queues.amounts import DeviceResource
 from dra_scheduling.state.assignments import Assignment
 
@@ -77,7 +81,9 @@ class BindRequestWriter:
         self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
         # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
         self._turns = Turns()
-        self._has_unrevoked = False
+        self._unrevoked: dict[ObjectKey, Pod] = {}
+        # Apart from the writers: pods whose status cannot be written must not hold them up.
+        self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
 
     def submit(self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True) -> None:
         """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
@@ -88,6 +94,22 @@ class BindRequestWriter:
     def withdraw(self, promised: Assignment) -> None:
         """Delete the pod's BindRequest soon, if it still holds the promise."""
         self._waiting.put_nowait(partial(self._withdraw, promised))
+
+    def revoke(self, pod: Pod) -> None:
+        """Revoke the pod's late writes soon, and try until that is done or the pod waits no longer."""
+        self._unrevoked[pod.key] = pod
+        self._revocations.add(pod.key)
+
+    def removed(self, request: BindRequest) -> None:
+        """Take note that a BindRequest is gone: only its name kept a repeated creation out."""
+        pod = None if request.phase == SUCCEEDED else self._exposed_by(request)
+        # The pod of another shard is left to that one, which knows its next request.
+        if pod is not None and scheduler_of(pod) == pod.spec.scheduler_name:
+            self.revoke(pod)
+
+    async def run_revocations(self) -> None:
+        """Write the revocations that nobody waits for, until cancelled."""
+        await self._revocations.work(self._revoke)
 
     async def run(self) -> None:
         """Be one of the writers, until cancelled."""
@@ -104,7 +126,7 @@ class BindRequestWriter:
         except TimeoutError:
             return False
         self._may_write = lambda: False
-        return not self._has_unrevoked
+        return not self._unrevoked
 
     async def write(self, assignment: Assignment) -> None:
         """Write one decision down and report how it ended."""
@@ -165,7 +187,7 @@ class BindRequestWriter:
                 attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self._reports.ended(pod, WriteResult.UNSETTLED)
             )
         except ApiError as error:
-            self._has_unrevoked = True
+            self.revoke(pod)
             _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
             return False
 
@@ -191,11 +213,35 @@ class BindRequestWriter:
             async with self._turns.at(pod.key):
                 if self._may_write():
                     stored = StoredRequest(self._api, pod.key)
-                    await stored.delete_if(lambda found: found.pod_uid == pod.metadata.uid and is_meant(found))
+                    await stored.delete_if(
+                        lambda found: found.pod_uid == pod.metadata.uid and is_meant(found), self._revoke_repeats
+                    )
         except ApiError as error:
             _log.warning("could not delete a BindRequest", bindrequest=str(pod.key), error=str(error))
             return False
         return True
+
+    async def _revoke_repeats(self, request: BindRequest) -> None:
+        """Revoke all but this request, before it is deleted. After a failure its removal brings that up again."""
+        if (pod := self._exposed_by(request)) is not None:
+            with suppress(ApiError):
+                await revoke_late_writes(self._api, pod, request, self._may_write)
+
+    async def _revoke(self, key: ObjectKey) -> None:
+        async with self._turns.at(key):
+            pod = self._unrevoked.get(key)
+            if pod is not None and self._is_wanted(pod):
+                seen = self._cache.get(BindRequest, key)
+                await revoke_late_writes(self._api, self._cache.get(Pod, key) or pod, seen, self._may_write)
+            if self._unrevoked.get(key) is pod:
+                self._unrevoked.pop(key, None)
+
+    def _exposed_by(self, request: BindRequest) -> Pod | None:
+        """Return the request's pod, if it still waits and would allow a repetition of the request."""
+        pod = self._cache.get(Pod, request.pod_key)
+        if pod is None or pod.metadata.uid != request.pod_uid or not self._is_wanted(pod):
+            return None
+        return pod if may_come_again(request, pod) else None
 
     def _is_wanted(self, pod: Pod) -> bool:
         """Whether the pod is still there to be bound, and this replica still the one to decide."""

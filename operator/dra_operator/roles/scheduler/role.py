@@ -203,6 +203,8 @@ class SchedulerRole:
 
     def removed(self, value: KubernetesObject) -> None:
         """Pass on that an object is gone."""
+        if isinstance(value, BindRequest):
+            self._writer.removed(value)
         self._thread.removed(value)
         self._status.removed(value)
         self._templates.changed(value, is_gone=True)
@@ -215,7 +217,7 @@ class SchedulerRole:
     def jobs(self) -> tuple[Coroutine[None, None, None], ...]:
         """Start the thread, and return what is to run on the event loop."""
         HOST.get().start_thread(self._thread)
-        writers = [self._writer.run() for _ in range(WRITERS)]
+        writers = [self._writer.run_revocations(), *(self._writer.run() for _ in range(WRITERS))]
         writers += [self._orders.run() for _ in range(NODE_CLAIM_WRITERS)]
         writers += [self._disruptions.run(), self._plain.run(), *self._queues.jobs(), *self._groups.jobs()]
         writers += [*self._holds.jobs(), self._default_queue.run(), self._usage.run(), self._templates.run()]
@@ -266,7 +268,7 @@ class SchedulerRole:
             term = self._term
             if self._leadership.is_leading:
                 await self._default_queue.take_over()
-                await self._takeover.run()
+                await self._takeover.run(self._writer.revoke)
             if self._leads_in(term):
                 self._taken_over = term
                 self._groups.take_over()

@@ -1,7 +1,7 @@
 """The one BindRequest of a pod on the API server: created, replaced by the next decision, or deleted."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from itertools import count
 
@@ -69,12 +69,16 @@ class StoredRequest:
 
         return await retry(attempt, WRITES, asyncio.sleep, failed=failed)
 
-    async def delete_if(self, is_meant: Callable[[BindRequest], bool]) -> None:
-        """Delete the BindRequest, unless it holds another decision by now."""
+    async def delete_if(
+        self, is_meant: Callable[[BindRequest], bool], first: Callable[[BindRequest], Awaitable[None]] | None = None
+    ) -> None:
+        """Delete the BindRequest, unless it holds another decision by now. `first` is called with it before."""
 
         async def attempt() -> None:
             found = await self.read()
             if found is not None and is_meant(found):
+                if first is not None:
+                    await first(found)
                 await self._delete(found, resourceVersion=found.metadata.resource_version)
 
         await retry(attempt, WRITES, asyncio.sleep)

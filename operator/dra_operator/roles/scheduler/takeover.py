@@ -21,6 +21,7 @@ from dra_operator.watch.session import version_of
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import scheduler_of
 
 LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
 VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
@@ -54,8 +55,8 @@ class Takeover:
         self._leadership = leadership
         self._progress = progress
 
-    async def run(self) -> None:
-        """Return when it is safe to decide, or when this replica has stopped leading."""
+    async def run(self, left: Callable[[Pod], None] = lambda _: None) -> None:
+        """Return when it is safe to decide, or this replica no longer leads. `left` gets the pods still to revoke."""
         if self._settings.nodeclaims.creates:
             await self._learn_node_claims()
         if not self._settings.leader_elect:
@@ -64,15 +65,17 @@ class Takeover:
         await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
         if not self._leadership.was_handed_over:
             pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
-            if any(await asyncio.gather(*(self._revoke(pods) for _ in range(self._settings.bind_concurrency)))):
+            revocations = (self._revoke(pods, left) for _ in range(self._settings.bind_concurrency))
+            if any(await asyncio.gather(*revocations)):
                 await self._catch_up_with_pods()
 
     def _may_be_in_flight(self, pod: Pod) -> bool:
         spec = pod.spec
         is_excluded = spec.node_name or spec.scheduling_gates or pod.metadata.is_deleting
-        return spec.scheduler_name in self._settings.scheduler_name and not is_excluded
+        # A pod that has moved to another shard stays in the cache, and its request may still take room in this one.
+        return scheduler_of(pod) in self._settings.scheduler_name and not is_excluded
 
-    async def _revoke(self, pods: Iterator[Pod]) -> int:
+    async def _revoke(self, pods: Iterator[Pod], left: Callable[[Pod], None]) -> int:
         """Revoke the late writes for pods; return how many of them may have been bound first."""
         unknown = 0
         for pod in pods:
@@ -82,6 +85,7 @@ class Takeover:
                 unknown += await retry(partial(self._revoke_one, pod), REVOCATIONS, asyncio.sleep)
             except ApiError as error:
                 unknown += 1
+                left(pod)
                 _log.warning("could not revoke the last leader's writes", pod=str(pod.key), error=str(error))
         return unknown
 
