@@ -33,6 +33,10 @@ FASTEST, SLOWEST = 0.0005, 0.005
 COMPACTION_SECONDS = 300.0
 """As the API server has it: what is older than one such period is forgotten."""
 
+CREATED = ("/bindrequests", "/nodeclaims")
+"""The collections in which a creation takes room. Unlike other writes, it cannot be made conditional."""
+ECHOES = 3
+
 WriteHook = Callable[[str, str], None]
 
 
@@ -92,6 +96,8 @@ class Weather:
     """By the server's name of a kind: until then none of its events arrives, however often it is watched anew."""
     expired_until: float = 0.0
     """Until then no event arrives, and a watch that has missed one ends with 410."""
+    echoes_until: float = 0.0
+    """Until then each creation of a BindRequest or NodeClaim is answered, and arrives again within a minute."""
     before_write: WriteHook | None = None
     """Called with method and path when the process has decided on a write; a pause then holds the write back."""
     after_write: WriteHook | None = None
@@ -201,6 +207,9 @@ class Link:
             self.process.call_later(seconds, _fail, answer, TimeoutError())
         else:
             self.world.call_later(self.latency(), self._arrive, request, answer, self.latency() * (method != "GET"))
+            if self.world.now < self.weather.echoes_until and method == "POST" and path.endswith(CREATED):
+                for _ in range(ECHOES):
+                    self.world.call_later(self.dice.uniform(0, NO_FAULTS.longest_delay), self.network.serve, request)
         return await answer
 
     def _go_wrong(self, fault: str, request: _Request, answer: asyncio.Future[HttpAnswer]) -> None:

@@ -9,6 +9,7 @@ from dra_soak.plans import SoakPlan
 from dra_soak.world import SoakWorld
 
 NEVER = "kwok.dra-scheduler.dev/never"
+RUSH_PRIORITY = "high"
 
 
 class SoakOutside(Outside):
@@ -41,11 +42,23 @@ class SoakOutside(Outside):
             case _:
                 super().act(step)
 
+    def rush(self, seconds: float) -> None:
+        """For so long, ask for all GPUs ahead of a pod that waits: the next leader then gives its room to another."""
+        world, name = self._world, f"rush{len(self._wishes)}"
+        waiting = [one.owner.wish for one in world.pods.values() if one.is_active and not one.node and one.made.gpus]
+        queue = next((one.queue for one in reversed(waiting) if one.queue), next(reversed(self._queues), ""))
+        self._wishes[name] = Wish(name, "Deployment", queue, RUSH_PRIORITY, gpus=2, size=self._gpus // 2)
+        self.act(Step(0, "submit", name))
+        world.after(seconds, self.act, Step(0, "cancel", name))
+
+    @property
+    def _gpus(self) -> int:
+        return sum(one.gpus for one in self._nodes.values()) + self._machines * MACHINE_GPUS
+
     def fill(self) -> None:
         """Ask for every GPU. One that is taken only in the operator's memory leaves a pod waiting beside room."""
         self._world.note(ev.Acted("fill", "the cluster"))
-        gpus = sum(one.gpus for one in self._nodes.values()) + self._machines * MACHINE_GPUS
-        queue = "fillers" if self._queues else ""
+        gpus, queue = self._gpus, "fillers" if self._queues else ""
         if queue:
             self._set_queue(ev.QueueSet(queue, quota=gpus))
         for index in range(gpus):

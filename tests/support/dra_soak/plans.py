@@ -14,6 +14,8 @@ MAY_SHARE = {"Pod", "Deployment", "Job", "Gang"}
 NETWORK_FAULTS = (*WRITE_FAULTS, *WATCH_FAULTS, "slow_thread")
 BLOWS = {"kill": 4, "stop": 1, "pause": 4, "cut_off": 1, "hold_back": 2, "skew": 1, "expire": 2, "deny": 2}
 AIMS = ("", "", "", "/bindrequests", "/resourceclaims", "/binding", "/eviction", "/nodeclaims")
+LONE_KINDS = {"Pod", "Deployment", "Job"}
+AMBUSH_CHANCE, ECHO_CHANCE, ECHO_SECONDS = 0.6, 0.5, 120.0
 LONGEST_SKEW = 4.0
 """Seconds by which a replica's clock is wrong, in either direction."""
 FIRST_SHARDED = 1_000_000
@@ -31,6 +33,17 @@ class Blow(NamedTuple):
     verb: str
     aim: str
     write: int
+    seconds: float
+
+
+class Ambush(NamedTuple):
+    """From `time` on, the first replica that is about to create an object in this collection stands still.
+
+    Meanwhile a rush of other work comes.
+    """
+
+    time: float
+    collection: str
     seconds: float
 
 
@@ -56,6 +69,7 @@ class SoakPlan(NamedTuple):
     machines: int = 0
     """The limit of the NodePool; without machines there is none."""
     settings: tuple[tuple[str, str], ...] = ()
+    ambushes: tuple[Ambush, ...] = ()
 
     @property
     def is_sharded(self) -> bool:
@@ -98,8 +112,28 @@ def soak_plan(seed: int) -> SoakPlan:
     steps = sorted(
         (one for one in steps if one.time < time or one.verb not in {"finish", "cancel"}), key=lambda s: s[0]
     )
+    settings = dict(_settings(dice, lease))
+    kinds = {one.name: one.kind for one in wishes}
+    submits = {one.target: one.time for one in steps if one.verb == "submit"}
+    # Of a gang only the first request would be late, and the binder waits for the others in vain.
+    lone = [time for name, time in submits.items() if kinds[name] in LONE_KINDS]
+    ambushes = _ambush(dice, "/bindrequests", lone, [lease + more for more in (5, 10, 20, 40)])
+    if ambushes and not all(one.has_dra for one in nodes):
+        settings["DRA_BIND_REQUESTS"] = "all"
+    ambushes += _ambush(
+        dice, "/nodeclaims", [*submits.values()] if machines else [], [lease + more for more in (15, 40, 100, 200)]
+    )
+    if dice.random() < ECHO_CHANCE:
+        blows.append(Blow(dice.choice([*submits.values()]), "echo", "/bindrequests", 0, ECHO_SECONDS))
     parts = nodes, queues, wishes, steps, storms, sorted(blows)
-    return SoakPlan(seed, *map(tuple, parts), sharing, machines, _settings(dice, lease))
+    return SoakPlan(seed, *map(tuple, parts), sharing, machines, tuple(settings.items()), ambushes)
+
+
+def _ambush(dice: Random, collection: str, times: list[int], seconds: list[int]) -> tuple[Ambush, ...]:
+    """Blows seldom hit the moment before a creation, and the next leader needs time to give its room away."""
+    if not times or dice.random() > AMBUSH_CHANCE:
+        return ()
+    return (Ambush(min(dice.choices(times, k=2)), collection, dice.choice(seconds)),)
 
 
 def _ending(dice: Random, submit: Step) -> list[Step]:

@@ -108,6 +108,17 @@ PLANTED = {
             "dra_operator.watch.audit.Audit.look_at": _nothing_later,
         },
     ),
+    "late-request": Plant(
+        "the binder carries out a BindRequest that is revoked", {"dra_binder.plan.is_revoked": _nothing}
+    ),
+    "repeated-request": Plant(
+        "a BindRequest that is deleted may be created again",
+        {"dra_operator.roles.scheduler.bindrequest_writer.may_come_again": _nothing},
+    ),
+    "late-machine": Plant(
+        "a NodeClaim is launched whatever else is stored",
+        {"dra_operator.providers.pool_limits.PoolLimitCheck._exceeded": _nothing},
+    ),
     "kept-hold": Plant(
         "the last hold of a node stays stored",
         {"dra_operator.roles.scheduler.hold_writer.HoldWriter._replace": _never_delete_holds},

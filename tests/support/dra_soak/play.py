@@ -69,7 +69,7 @@ class _Game:
         self._network.tap = self._checker.safety.answered
         self._division = TwoShards(self._world, plan) if plan.is_sharded else None
         self._outside = SoakOutside(self._world, plan)
-        self._storms = Storms(self._world, self._network, plan, self._checker)
+        self._storms = Storms(self._world, self._network, plan, self._checker, self._outside)
 
     def play(self) -> Outcome:
         try:
@@ -85,6 +85,7 @@ class _Game:
         last = max((one.time + one.number for one in plan.steps), default=0)
         while world.now <= max(last, self._storms.ends_at) and not checker.violation:
             await self._look()
+        self._storms.end_ambushes()
         if self._division is not None:
             self._division.join()
             world.note(ev.Acted("join", "the shards"))

@@ -9,7 +9,8 @@ from dra_histories.manifests import FAULT
 from dra_soak.checker.soak_checker import SoakChecker
 from dra_soak.division import SHARDS
 from dra_soak.network import NO_FAULTS, FaultRates, Network
-from dra_soak.plans import Blow, SoakPlan, Storm
+from dra_soak.outside import SoakOutside
+from dra_soak.plans import Ambush, Blow, SoakPlan, Storm
 from dra_soak.replica import GRACE_SECONDS, Replica
 from dra_soak.world import SoakWorld
 
@@ -20,12 +21,17 @@ SHARDED = {
 }
 HELD_BACK = ("pods", "resourceclaims", "bindrequests", "nodes", "resourceslices", "podgroups", "holdsets", "nodeclaims")
 LONGEST_HOLD_BACK = 60.0
+RUSH_SECONDS = 30.0
+"""So long the work that comes with an ambush outlasts it."""
 AIMING_SECONDS = 30.0
 """If the write that a blow waits for has not come by then, it hits any replica."""
 
 
 class Storms:
-    def __init__(self, world: SoakWorld, network: Network, plan: SoakPlan, checker: SoakChecker) -> None:
+    def __init__(
+        self, world: SoakWorld, network: Network, plan: SoakPlan, checker: SoakChecker, outside: SoakOutside
+    ) -> None:
+        self._outside = outside
         self._world, self._checker, self._dice = world, checker, Random(f"storms {plan.seed}")
         processes = SHARDED if plan.is_sharded else {"a": {}, "b": {}}
         settings = ENVIRONMENT | dict(plan.settings)
@@ -34,8 +40,10 @@ class Storms:
         """When the last fault is over, as far as that is known yet."""
         self._aimed: dict[Blow, int] = {}
         """The writes that each blow still lets pass."""
+        self._ambushes: list[Ambush] = [*plan.ambushes]
         for replica in self.replicas:
-            replica.before_write = replica.after_write = partial(self._writes, replica)
+            replica.before_write = partial(self._is_about_to_write, replica)
+            replica.after_write = partial(self._writes, replica)
             world.after(self._dice.uniform(0, 3), replica.start)
         for storm in plan.storms:
             self.ends_at = max(self.ends_at, storm.time + storm.seconds)
@@ -68,6 +76,21 @@ class Storms:
             replica.rates = rates
             self._world.after(storm.seconds, setattr, replica, "rates", NO_FAULTS)
 
+    def end_ambushes(self) -> None:
+        self._ambushes.clear()
+
+    def _is_about_to_write(self, replica: Replica, method: str, path: str) -> None:
+        due = (one for one in self._ambushes if one.time <= self._world.now and path.endswith(one.collection))
+        if method == "POST" and (ambush := next(due, None)):
+            self._ambushes.remove(ambush)
+            self._trouble("ambush", f"{replica.name} for {ambush.seconds:g}s, at {ambush.collection}", ambush.seconds)
+            replica.counts["ambush"] += 1
+            replica.pause(ambush.seconds)
+            self._world.after(0, self._outside.rush, ambush.seconds + RUSH_SECONDS)
+            self.ends_at = max(self.ends_at, self._world.now + ambush.seconds + RUSH_SECONDS + 1)
+        else:
+            self._writes(replica, method, path)
+
     def _writes(self, replica: Replica, _: str, path: str) -> None:
         """Count a write, once when it is sent and once when it is stored."""
         if self._aimed and "/leases" not in path and "/events" not in path:
@@ -92,6 +115,9 @@ class Storms:
             case "deny":
                 replica.counts["deny"] += 1
                 replica.network.denies_until = max(replica.network.denies_until, self._world.now + blow.seconds)
+            case "echo":
+                replica.counts["echo"] += 1
+                replica.echoes_until = self._world.now + blow.seconds
             case "pause" | "cut_off":
                 getattr(replica, blow.verb)(blow.seconds)
             case _:
