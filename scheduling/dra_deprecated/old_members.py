@@ -1,10 +1,10 @@
-"""Arguments and attributes that have been renamed."""
+"""Arguments and attributes that have been renamed, and tuples that have become structs."""
 
 import warnings
-from collections.abc import Callable, Collection
-from functools import partial, wraps
+from collections.abc import Callable, Collection, Iterator
+from functools import partial, partialmethod, wraps
 from operator import attrgetter
-from typing import Any, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, cast
 
 import msgspec
 
@@ -83,3 +83,23 @@ def without_old_keywords(struct: Callable[P, R]) -> Callable[P, R]:
 def as_names(given: Collection[str]) -> frozenset[str]:
     """Return scheduler names as a set, also where they are one string, as they once were."""
     return frozenset({given} if isinstance(given, str) else given)
+
+
+class OldTuple(msgspec.Struct, frozen=True, gc=False):
+    """The base of a struct that was a named tuple. It still is unpacked, indexed and copied like one."""
+
+    if not TYPE_CHECKING:
+        # Without it, each test for None by truth would call `__len__`, which is written in Python.
+        __bool__ = True.__bool__
+        _replace = partialmethod(msgspec.structs.replace)
+        _asdict = partialmethod(msgspec.structs.asdict)
+        _fields = OldAttribute("__struct_fields__")
+
+        def __iter__(self) -> Iterator[object]:
+            return iter(msgspec.structs.astuple(self))
+
+        def __len__(self) -> int:
+            return len(self.__struct_fields__)
+
+        def __getitem__(self, index: int | slice) -> object:
+            return msgspec.structs.astuple(self)[index]

@@ -15,6 +15,8 @@ from dra_deprecated.old_places import dropped, moved
 from dra_releases.names import resolve
 from dra_releases.offers import opened
 from dra_scheduling import Cluster, read
+from dra_scheduling.charges.demand import ChargeRange
+from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, Stage
 from dra_scheduling.cluster.pod_refusals import class_of
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
@@ -204,3 +206,13 @@ async def test_the_binder_works_through_ports_of_the_first_release():
 
     assert server.bindings == [("uid-default-one", "a")]
     assert report.events == [("Bound", "uid-default-one", "")]
+
+
+def test_charges_are_still_read_like_tuples():
+    entry = ChargeEntry(Payer("a", Stage.PLACED), ChargeRange({"gpu": 1}, {"gpu": 2}, {"gpu": 3}))
+
+    payer, (least, *_) = entry
+
+    assert (payer[0], payer[:2], least, len(entry)) == ("a", ("a", Stage.PLACED), {"gpu": 1}, 2)
+    assert payer._replace(queue="b") == Payer("b", Stage.PLACED)
+    assert entry._asdict() == dict(zip(entry._fields, entry, strict=True)) == {"payer": payer, "demand": entry.demand}

@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-import msgspec
 from msgspec.structs import astuple
 
+from dra_deprecated.old_members import OldTuple
 from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.reasons import Refusal
@@ -29,7 +29,7 @@ from dra_scheduling.queues.amounts import INFINITE, NO_AMOUNTS, NODE_RESOURCES, 
 MOST_ESTIMATES = 4096
 
 
-class ChargeRange(msgspec.Struct, frozen=True, gc=False):
+class ChargeRange(OldTuple, frozen=True):
     """The charge is between `least` and `most`. `expected` is what a queue counts as requested meanwhile."""
 
     least: Amounts = NO_AMOUNTS

@@ -6,8 +6,7 @@ are immutable, so no later change of a DeviceClass alters a charge, with or with
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
-import msgspec
-
+from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.ledger import CounterKey
@@ -31,7 +30,7 @@ MOST_NAMES = 4096
 CounterLookup = Callable[[PoolKey], Mapping[CounterKey, int]]
 
 
-class ClaimResults(msgspec.Struct, frozen=True, gc=False):
+class ClaimResults(OldTuple, frozen=True):
     """The devices of one claim with its requests. Only a special claim has `mappings`."""
 
     requests: tuple[DeviceRequest, ...]

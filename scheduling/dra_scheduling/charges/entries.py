@@ -5,8 +5,7 @@ from functools import lru_cache
 from operator import attrgetter
 from types import MappingProxyType
 
-import msgspec
-
+from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.tolerations import effective_tolerations
 from dra_scheduling.charges.barriers import ANYWHERE, OPEN, barrier_of, has_capacity
@@ -40,7 +39,7 @@ NOBODY = ChargeEntry(Payer("", Stage.PENDING), ChargeRange())
 _pod_of = attrgetter("pod")
 
 
-class ChargeSources(msgspec.Struct, frozen=True):
+class ChargeSources(OldTuple, frozen=True, gc=True):
     """The parts of a cluster that charges are derived from."""
 
     scheduler_names: frozenset[str]
@@ -56,7 +55,7 @@ class ChargeSources(msgspec.Struct, frozen=True):
     instance_types: Mapping[str, InstanceType] = MappingProxyType({})
 
 
-class ClaimUser(msgspec.Struct, frozen=True, gc=False):
+class ClaimUser(OldTuple, frozen=True):
     """What a claim's entry needs to know of a pod. `pod` is set for the special claim alone."""
 
     payer: Payer
@@ -64,7 +63,7 @@ class ClaimUser(msgspec.Struct, frozen=True, gc=False):
     pod: ObjectKey | None = None
 
 
-class PodEntry(msgspec.Struct, frozen=True, gc=False):
+class PodEntry(OldTuple, frozen=True):
     """A pod's own entry and the claims that it uses, those that are not created yet included."""
 
     own: ChargeEntry
@@ -80,7 +79,7 @@ class LastCharge(Value, frozen=True):
     amounts: dict[str, int]
 
 
-class ClaimEntry(msgspec.Struct, frozen=True, gc=False):
+class ClaimEntry(OldTuple, frozen=True):
     """A claim's entry, the pools and the group that it depends on, and what is to be remembered of it."""
 
     own: ChargeEntry
@@ -88,7 +87,7 @@ class ClaimEntry(msgspec.Struct, frozen=True, gc=False):
     last: LastCharge | None = None
 
 
-class EntryReader(msgspec.Struct, frozen=True):
+class EntryReader(OldTuple, frozen=True, gc=True):
     """Derives entries, and keeps nothing."""
 
     sources: ChargeSources

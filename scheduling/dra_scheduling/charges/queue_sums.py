@@ -5,8 +5,7 @@ from collections.abc import Mapping
 from enum import IntEnum, auto
 from itertools import takewhile
 
-import msgspec
-
+from dra_deprecated.old_members import OldTuple
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.charges.barriers import OPEN, NodeBarrier, Tolerations
 from dra_scheduling.charges.demand import ChargeRange
@@ -25,7 +24,7 @@ class Stage(IntEnum):
     PENDING = auto()
 
 
-class Payer(msgspec.Struct, frozen=True, gc=False):
+class Payer(OldTuple, frozen=True):
     """Who is charged, and at which stage. A pod on a node has that node's `barrier`, any other its `tolerations`."""
 
     queue: str
@@ -35,7 +34,7 @@ class Payer(msgspec.Struct, frozen=True, gc=False):
     tolerations: Tolerations = ()
 
 
-class ChargeEntry(msgspec.Struct, frozen=True, gc=False):
+class ChargeEntry(OldTuple, frozen=True):
     """The charge for one pod's own requests, or for one claim. The demand is exact unless it is pending."""
 
     payer: Payer
