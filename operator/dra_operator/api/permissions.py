@@ -1,10 +1,12 @@
 """Whether this process may do what its roles have to do, asked of the API server before anything depends on it."""
 
 from collections.abc import Iterable
+from http import HTTPStatus
 
 import msgspec
 
 from dra_kube.api import Api, Json
+from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
 from dra_operator.api.leases import leader_name, lease_name, provider_role
@@ -97,7 +99,13 @@ def needed_by_provider(settings: Settings, provider: str, watched: Iterable[Reso
 
 async def kinds_of_provider(api: Api) -> WatchedKinds:
     """Return what a provider's program watches. With the rules of 0.5.0 it runs on. Raises `ApiError`."""
-    if lacking := await missing(api, (_on(one, verb) for one in LIMIT_KINDS for verb in ("list", "watch"))):
+    try:
+        lacking = await missing(api, (_on(one, verb) for one in LIMIT_KINDS for verb in ("list", "watch")))
+    except ApiError as error:
+        if error.code != HTTPStatus.FORBIDDEN:
+            raise
+        lacking = (str(error),)
+    if lacking:
         log("launcher").warning("the limits of NodePools are not checked before a launch", problems=lacking)
         return LAUNCHER_KINDS
     return LAUNCHER_KINDS._replace(optional=(*LAUNCHER_KINDS.optional, *LIMIT_KINDS))

@@ -2,10 +2,10 @@ import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.api import Json
-from dra_kube.errors import UnclearError
+from dra_kube.errors import ApiError, UnclearError
 from dra_kube.resources import Resource
 from dra_operator.api.discovery import optional, unserved
-from dra_operator.api.permissions import Permission, missing, needed
+from dra_operator.api.permissions import Permission, kinds_of_provider, missing, needed
 from dra_operator.api_resources import BETA_TAINT_RULES, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, TAINT_RULES, WATCHED
 from dra_operator.settings import Settings
 
@@ -25,6 +25,20 @@ class Reviewing(MemoryApi):
         asked = body["spec"]["resourceAttributes"]
         fields = ("verb", "group", "resource", "subresource", "namespace", "name")
         return {"status": {"allowed": Permission(**{key: asked[key] for key in fields}) != self.denied}}
+
+
+@pytest.mark.parametrize(("denied", "is_watched"), [("nodepools", False), ("nothing", True)])
+async def test_a_provider_watches_node_pools_if_it_may(denied: str, *, is_watched: bool) -> None:
+    kinds = await kinds_of_provider(Reviewing(Permission(verb="watch", group="karpenter.sh", resource=denied)))
+
+    assert (NODE_POOLS in kinds.optional, NODE_CLAIMS in kinds.optional) == (is_watched, True)
+
+
+async def test_a_provider_that_may_not_ask_for_its_rights_starts_all_the_same() -> None:
+    api = MemoryApi()
+    api.faults.append(Fault(verb="create", path="", error=ApiError("create", 403)))
+
+    assert NODE_POOLS not in (await kinds_of_provider(api)).optional
 
 
 def test_a_scheduler_needs_the_right_to_bind_only_for_plain_pods() -> None:
