@@ -100,7 +100,7 @@ class PodGroupsRole:
         self._queue.clear()
         self._hurried.clear()
         keys = [*self._grouper.groups, *self._grouper.stored_groups] if self._leadership.is_leading else []
-        for number, key in enumerate(keys):
+        for number, key in enumerate(sorted(keys, key=self._is_at_rest)):
             self._queue.add_in(key, 0.0 if self._stored(key) is None else UPDATE_SECONDS + number * REVIEW_SECONDS)
 
     async def stop(self, seconds: float) -> None:
@@ -109,6 +109,14 @@ class PodGroupsRole:
 
     def _stored(self, key: JobKey) -> PodGroup | None:
         return self._cache.get(PodGroup, ObjectKey(key.namespace, key.name))
+
+    def _is_at_rest(self, key: JobKey) -> bool:
+        """Whether its review has time. A gang that was scaled meanwhile could be held back, or evicted as stale."""
+        stored, pods = self._stored(key), self._grouper.members(key)
+        if stored is None or not pods:
+            return True
+        least = max(stored.spec.min_member or 0, sum(one.min_member or 0 for one in stored.spec.sub_groups))
+        return len(pods) >= least and all(pod.spec.node_name for pod in pods)
 
     def _touch(self, keys: Iterable[JobKey]) -> None:
         for key in keys if self._leadership.is_leading else ():

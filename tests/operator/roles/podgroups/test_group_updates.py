@@ -2,6 +2,7 @@
 
 import asyncio
 
+import pytest
 from msgspec.structs import replace
 
 from dra_apiserver.client import MemoryApi
@@ -55,3 +56,36 @@ async def test_an_owner_that_flaps_costs_one_patch_and_only_of_our_own_fields() 
 
     writes = [(path.rpartition("/")[2], body) for verb, path, body in api.calls if verb != "get"]
     assert (writes, events) == ([("pg-ours-u", {"spec": {"minMember": 99, "preemptionDelay": None}})], [])
+
+
+@pytest.mark.parametrize("nodes", [["n1"] * 2, ["n1"] * 3 + [""]], ids=["shrunk", "grown"])
+async def test_a_new_leader_first_reviews_a_gang_that_was_scaled_meanwhile(
+    nodes: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("dra_operator.roles.podgroups.role.UPDATE_SECONDS", 0.0)
+    monkeypatch.setattr("dra_operator.roles.podgroups.role.REVIEW_SECONDS", 3600.0)
+    api, cache = PatchedApi(), Cache()
+    leadership = Leadership(Role.PODGROUPS, lambda _: None, lambda: 0.0)
+    role = PodGroupsRole(Settings(), api=api, cache=cache, tell=lambda _: None, leadership=leadership)
+    for name, places in (("a", ["n1"] * 3), ("z", nodes)):
+        meta = ObjectMeta(name=name, namespace="n", uid="u")
+        group = PodGroup(replace(meta, name=f"pg-{name}-u", labels=MANAGED_BY), replace(STORED, min_member=3))
+        cache.put(group)
+        api.put(POD_GROUPS.object_path(group.key), write(group))
+        role.changed(BatchJob(replace(meta, annotations={MIN_MEMBER_ANNOTATION: str(len(places))})))
+        owner = {"apiVersion": "batch/v1", "kind": "Job", "name": name, "uid": "u", "controller": True}
+        for number, node in enumerate(places):
+            pod = manifests.pod(f"{name}-{number}")
+            pod["metadata"] |= {"namespace": "n", "ownerReferences": [owner]}
+            pod["spec"]["nodeName"] = node
+            role.changed(read(pod))
+
+    leadership.take()
+    role.leadership_changed()
+    tasks = list(map(asyncio.create_task, role.jobs()))
+    await asyncio.wait_for(api.patched.wait(), 60)
+    for task in tasks:
+        task.cancel()
+
+    writes = [(path.rpartition("/")[2], body["spec"]["minMember"]) for verb, path, body in api.calls if verb != "get"]
+    assert writes == [("pg-z-u", len(nodes))]
