@@ -174,7 +174,7 @@ class BackgroundSearches(LoopPart):
         if self.is_planning and pod.metadata.uid in self._planned:
             return True
         own = self.by_key.get(key)
-        return own is not None and not own.has_ended and self._is_taken()
+        return own is not None and not own.has_ended and bool(self._running)
 
     def part_for(self, key: str, pods: Sequence[Pod]) -> float:
         """Return the part of the patience that a turn of these pods gets."""
@@ -205,7 +205,7 @@ class BackgroundSearches(LoopPart):
         )
         if key == PLAN:
             self._planned = frozenset(own.uids)
-        if key == PLAN or not self._is_taken():
+        if key == PLAN or not self._running:
             self._started += 1
             own.number, self._running[key] = self._started, own
             self._background.start(own.number, search)
@@ -237,9 +237,6 @@ class BackgroundSearches(LoopPart):
 
     def _is_ready(self, one: LongSearch) -> bool:
         return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)
-
-    def _is_taken(self) -> bool:
-        return bool(self._running)
 
     def _next_key(self) -> str | None:
         """Return the job that is due a turn: that with a finding, else the most important one that waits.
