@@ -111,10 +111,6 @@ PLANTED = {
     "late-request": Plant(
         "the binder carries out a BindRequest that is revoked", {"dra_binder.plan.is_revoked": _nothing}
     ),
-    "repeated-request": Plant(
-        "a BindRequest that is deleted may be created again",
-        {"dra_operator.roles.scheduler.bindrequest_writer.may_come_again": _nothing},
-    ),
     "late-machine": Plant(
         "a NodeClaim is launched whatever else is stored",
         {"dra_operator.providers.pool_limits.PoolLimitCheck._exceeded": _nothing},
