@@ -172,14 +172,19 @@ def _hindrance(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -
     """Return in words what keeps the node for some time, empty if nothing does."""
     if seconds_of(claim.metadata.annotations.get(RETRY_AFTER, "")) > now:
         return "an attempt was given up a short time ago"
+    if still_replaced(view.cluster, claim):
+        return "it replaces a node that is not gone yet"
+    return awaited_use(view, claim, node, now)
+
+
+def awaited_use(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> str:
+    """Return in words who counts on the node besides the pods that run on it, empty if nobody does."""
     if is_being_bound_to(view, node.name):
         return "a pod is being bound to it"
     for nominee in nominees_of(claim):
         pod = view.cluster.pod(nominee.key)
         if pod is not None and pod.metadata.uid == nominee.uid and _waits_for(view.cluster, pod, claim, now):
             return f"pod {pod.key} is nominated to it"
-    if still_replaced(view.cluster, claim):
-        return "it replaces a node that is not gone yet"
     if view.awaits_slices(node.name):
         return "ResourceSlices are expected to be published again"
     holds = view.cluster.holds.on(node.name)

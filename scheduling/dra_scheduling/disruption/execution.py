@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dra_deprecated.old_members import old_arguments
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.candidates import cannot_be_moved, is_being_bound_to, still_replaced
+from dra_scheduling.disruption.candidates import awaited_use, cannot_be_moved, is_being_bound_to, still_replaced
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, DecisionRecord, as_replacement, record_of
 from dra_scheduling.disruption.disruption_steps import (
     AbandonDecision,
@@ -23,12 +23,13 @@ from dra_scheduling.disruption.disruption_steps import (
 from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, Decision
 from dra_scheduling.disruption.next_decision import expired
-from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, simulation
+from dra_scheduling.disruption.protection import is_protected
+from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
 from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.pods import Node
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT, INITIALIZED, is_own
 from dra_scheduling.provisioning.in_flight_nodeclaims import has_failed
 
@@ -84,7 +85,14 @@ def _steps_of(view: DisruptionView, claim: NodeClaim, options: WhatIfOptions, no
         yield from _carried_on(view, claim, options, now)
         return
     node = _node_of(view, claim)
-    if node is not None and _is_closed(node):
+    if node is not None and _is_surplus(view, claim) and _is_unused(view, claim, node, options):
+        # Closed first, so that no pod arrives between the last look and the deletion.
+        if _is_closed(node):
+            yield Remove(claim=claim, reason=GIVEN_UP, notice="its NodePool is over its limits, and it is unused")
+        else:
+            yield Close(node=node.name, uid=node.metadata.uid)
+        return
+    if node is not None and _is_closed(node) and not _is_to_run_empty(view, claim, node, now):
         yield Reopen(node=node.name, uid=node.metadata.uid)
     if REPLACES in claim.metadata.annotations:
         yield from _left_over(view, claim, now)
@@ -165,17 +173,58 @@ def _left_over(view: DisruptionView, claim: NodeClaim, now: float) -> Iterator[S
         return
     claims = view.cluster.inventory.claims
     late = now > seconds_of(record.since) + WRITING_SECONDS
-    staying = [one for name in record.node_claims if (one := claims.get(name)) is not None and not is_to_go(one)]
-    given_up = any(
-        seconds_of(one.metadata.annotations.get(RETRY_AFTER, "")) > seconds_of(record.since) for one in staying
-    )
-    if not staying or given_up:
+    staying = _staying(view, record)
+    if not staying or _was_given_up(view, record):
         return
     if all(name in claims for name in record.replacements):
         for one in staying:
             yield _mark(one, record)
     elif late and not _is_useful(view, claim):
         yield Remove(claim=claim, reason=GIVEN_UP, notice="other NodeClaims that it was to come with were not made")
+
+
+def _staying(view: DisruptionView, record: DecisionRecord) -> list[NodeClaim]:
+    claims = view.cluster.inventory.claims
+    return [one for name in record.node_claims if (one := claims.get(name)) is not None and not is_to_go(one)]
+
+
+def _was_given_up(view: DisruptionView, record: DecisionRecord) -> bool:
+    pauses = (one.metadata.annotations.get(RETRY_AFTER, "") for one in _staying(view, record))
+    return any(seconds_of(until) > seconds_of(record.since) for until in pauses)
+
+
+def _is_surplus(view: DisruptionView, claim: NodeClaim) -> bool:
+    """Whether the NodeClaim was to replace a node that stays, and its pool is over its limits."""
+    record = record_of(claim, REPLACES)
+    if record is None or is_to_go(claim) or not _was_given_up(view, record):
+        return False
+    inventory = view.cluster.inventory
+    template = inventory.template(_pool_of(claim))
+    lasting = (one for one in inventory.claims.values() if not is_to_go(one))
+    return template is not None and bool(view.limits.exceeded_by(template, lasting))
+
+
+def _is_unused(view: DisruptionView, claim: NodeClaim, node: Node, options: WhatIfOptions) -> bool:
+    now = seconds_of(options.now)
+    if view.moving_from(node.name) or cannot_be_moved(view, node.name, now) or _is_wanted(view, claim, node, now):
+        return False
+    return node.name not in needed_nodes(view, options)
+
+
+def _is_to_run_empty(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> bool:
+    """Whether the node stays closed after its disruption: new pods on it would keep its pool over its limits."""
+    if RETRY_AFTER not in claim.metadata.annotations or _is_wanted(view, claim, node, now):
+        return False
+    peers = (one for one in view.cluster.inventory.claims.values() if _pool_of(one) == _pool_of(claim))
+    return any(claim.name in still_replaced(view.cluster, one) and _is_surplus(view, one) for one in peers)
+
+
+def _is_wanted(view: DisruptionView, claim: NodeClaim, node: Node, now: float) -> bool:
+    return is_protected(claim.metadata) or is_protected(node.metadata) or bool(awaited_use(view, claim, node, now))
+
+
+def _pool_of(claim: NodeClaim) -> str:
+    return claim.metadata.labels.get(NODE_POOL_LABEL, "")
 
 
 def _are_ready(view: DisruptionView, record: DecisionRecord) -> bool:

@@ -205,6 +205,39 @@ def test_a_node_that_got_a_protected_pod_meanwhile_stays() -> None:
     assert api.taken[3:] == ["give up pool/a", "reopen a"]
 
 
+def replaced_at_the_limit() -> tuple[Api, str]:
+    """The replacement in a pool of one node is up, and the old node has got a pod that must stay."""
+    api = oversized()
+    api.fleet.pool("pool", spec={"limits": {"nodes": "1"}})
+    api.take(api.begin())
+    api.settle()
+    bring_up(api)
+    api.fleet.pod("late", "a", notes={"karpenter.sh/do-not-disrupt": "true"})
+    (new,) = api.fleet.cluster.nodes.keys() - {"a"}
+    return api, new
+
+
+def test_an_unused_replacement_over_the_limit_goes_when_its_node_stays() -> None:
+    api, new = replaced_at_the_limit()
+
+    api.settle()
+
+    assert api.taken[3:] == ["give up pool/a", f"close {new}", f"remove pool/{new}", "reopen a"]
+
+
+def test_a_replacement_over_the_limit_that_gets_a_pod_stays_and_the_old_node_takes_no_more() -> None:
+    api, new = replaced_at_the_limit()
+    api.take(api.steps())
+    api.take(api.steps())
+    api.fleet.pod("just-in-time", new)
+
+    api.settle()
+    assert api.taken[3:] == ["give up pool/a", f"close {new}", f"reopen {new}"]
+    api.fleet.pool("pool", spec={"limits": {"nodes": "2"}})
+    api.settle()
+    assert api.taken[6:] == ["reopen a"]
+
+
 def test_an_empty_node_that_got_a_pod_meanwhile_stays() -> None:
     fleet = Fleet()
     fleet.node("a")
