@@ -311,9 +311,11 @@ def test_a_newer_question_stops_one_that_takes_long(tmp_path):
     runner, asked = WhatIfRunner(stuck(tmp_path), patience=0.05), question(cluster(), "")
 
     with ThreadPoolExecutor() as threads:
-        both = as_completed([threads.submit(runner.answer, asked, [], NEVER) for _ in range(2)])
-        first = next(both).result()
-        runner.answer(asked, [], 0.01)
+        both = [threads.submit(runner.answer, asked, [], NEVER) for _ in range(2)]
+        first = next(as_completed(both)).result()
+        # A third question may get its turn before the second one, and then stops nothing.
+        while not all(one.done() for one in both):
+            runner.answer(asked, [], 0.01)
 
     assert first.failure == REPLACED
     assert_all_ended(tmp_path)
