@@ -134,6 +134,10 @@ class StaleGangs(LoopPart):
         self._reached.clear()
         self._held_back.clear()
         self._since.clear()
+        # What a standby noted is overdue, and would evict a gang before its repair has had a turn.
+        self._due.clear()
+        self._changed.clear()
+        self._next = math.inf
         jobs = self._cluster.jobs
         for job in (one for one in jobs if is_leading and self._grace_of(one) < math.inf):
             if self._note_reached(job) is not None:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_cases.victim_worlds import VictimWorld
+from dra_cases.victim_worlds import NOW, VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.group_reports import group_report, pod_group_status
@@ -130,6 +130,23 @@ def test_a_gang_stays_while_a_terminating_pod_frees_the_place_of_its_replacement
     world.remove(Pod, "peer")
     assert [one.pod.key.name for decided in world.run(1) for one in decided.assignments] == ["new"]
     assert world.victims == []
+
+
+@pytest.mark.parametrize(("cpus", "placed", "stranded"), [(2, {"new": "a"}, []), (1, {}, ["old"])])
+def test_a_new_leader_tries_the_repair_before_it_evicts(cpus: int, placed: dict, stranded: list[str]) -> None:
+    stale = {"type": "Stale", "status": "True", "reason": "BelowMinimum", "lastTransitionTime": time_of(NOW - 50)}
+    group = {"min": 2, "status": {"conditions": [stale]}}
+    pods = {"old": {"group": "g", "runs": "a"}, "new": {"group": "g"}}
+    world = VictimWorld([])
+    world.scheduler.observe(LeadershipChanged(is_leading=False), world.now)
+    world.put(*objects_of({"nodes": {"a": {"cpu": cpus}}, "groups": {"g": group}, "pods": pods}))
+    world.run(30)
+
+    world.scheduler.observe(LeadershipChanged(is_leading=True), world.now)
+    world.run()
+    world.run(2)
+
+    assert (world.placed, world.stranded) == (placed, stranded)
 
 
 def test_a_gang_stays_while_victims_make_room_for_its_replacement() -> None:
