@@ -67,6 +67,8 @@ class Storms:
     def _trouble(self, verb: str, text: str, seconds: float) -> None:
         self._world.note(ev.Acted(verb, text))
         self._checker.trouble.add(self._world.now, seconds)
+        # Until then an edit of a workload may not have reached its PodGroup.
+        self._world.books.down_until = self._checker.trouble.ends_at
         self.ends_at = max(self.ends_at, self._world.now + seconds)
 
     def _begin(self, storm: Storm) -> None:

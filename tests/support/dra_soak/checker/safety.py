@@ -96,7 +96,8 @@ class Safety:
             for queue in self._books.path(pod.gang.workload.queue) if pod.made.gpus else ():
                 if self._books.used(queue) > queue.limit:
                     yield "limit", f"{pod.made.pod} takes queue {queue.name} over its limit"
-            if not any(_has_company(books, pod.made) for books in self._views()):
+            decided = {one.made.pod for one in pod.gang.members if _is_decided(one)}
+            if not any(_has_company(books, pod.made, decided) for books in self._views()):
                 yield "part", f"{pod.made.pod} is bound, though the minimum of {pod.gang.name} was never decided"
 
     def _devices(self, pod: Member, raw: dict) -> Faults:
@@ -178,12 +179,16 @@ def _has_gang(books: Books, node: str) -> bool:
     return any(one.is_whole and sum(one.floor.values()) > 1 for one in gangs)
 
 
-def _has_company(books: Books, made: ev.Created) -> bool:
-    """Whether the pod's gang has its minimum with the members that run or have a BindRequest."""
+def _is_decided(pod: Member) -> bool:
+    return pod.runs or (pod.is_nominated and not pod.node)
+
+
+def _has_company(books: Books, made: ev.Created, decided_now: set[str]) -> bool:
+    """Whether the pod's gang has its minimum in this view. A decision on an old view is newer than that view."""
     if (pod := books.pods.get(made.pod)) is None:
         return False
     gang = pod.gang
-    decided = [one for one in gang.members if one is pod or one.runs or (one.is_nominated and not one.node)]
+    decided = [one for one in gang.members if one is pod or _is_decided(one) or one.made.pod in decided_now]
     return has(
         decided, {part: n for part, n in gang.floor.items() if part == made.part or part not in gang.needs.later}
     )
