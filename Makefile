@@ -6,7 +6,7 @@ BIN := $(VENV)/bin
 PY := $(BIN)/python
 SYNCED := $(VENV)/.synced
 
-TOOLS := PYTHONPATH=$(CURDIR)/tests/support
+TOOLS := PYTHONPATH=$(CURDIR)/tests/support:$(CURDIR)/tests/tools
 SECOND_TRIES ?= 2
 SAMPLE := $(if $(FULL),,--sample)
 SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
@@ -83,7 +83,7 @@ fmt: sync ## rewrite what ruff can mend
 docs: sync ## build the manual into build/site; a broken link is an error
 	$(BIN)/mkdocs build --strict --site-dir build/site
 
-example: sync ## play the cluster of dra ui --example anew, from tests/support/dra_showcase
+example: sync ## play the cluster of dra ui --example anew, from tests/tools/dra_showcase
 	@$(TOOLS) $(PY) -m dra_showcase
 
 screenshot: sync ## make the README's picture of dra ui --example (needs Chromium)

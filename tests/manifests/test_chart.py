@@ -25,7 +25,7 @@ from dra_simulator.install.install_command import operator_objects
 from dra_simulator.install.shard_objects import with_shards
 from dra_tools.programs import program
 
-REMEDY = "PYTHONPATH=tests/support python -m dra_manifests"
+REMEDY = "make manifests"
 EVERYTHING = yaml.safe_load(Path(__file__).with_name("every-option.yaml").read_text())
 SHIPPED = sorted(
     path for folder in (CRDS, MANIFESTS) for path in folder.rglob("*.y*ml") if path.parent != CHART / "templates"

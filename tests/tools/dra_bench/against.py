@@ -30,7 +30,7 @@ NOT_COMPARED = frozenset({"wall", "target", "theirs", "podsPerSecond", "buildSec
 SIZES = frozenset({"nodes", "pods", "world", "fleet", "types", "pod", "kind", "scheduler", "at_once", "atOnce"})
 """What tells rows of a section apart."""
 CODE = ("scheduling", "binder", "operator", *(f"tests/{one}" for one in ("controlplane", "cases", "cluster", "bench")))
-TOOLS = ("tests/oracle", "tests/operator", "tests/binder", "tests/demo", "tests/support")
+TOOLS = ("tests/oracle", "tests/operator", "tests/binder", "tests/demo", "tests/support", "tests/tools")
 LENT = "lent"
 """The folder in the other commit for the benchmark of this tree."""
 WORKER = """
