@@ -13,7 +13,7 @@ from dra_controlplane.client import ApiClient
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.server import ControlPlane
 
-# Fixtures that tests of one folder use. In a conftest.py there, type checkers would see two modules of one name.
+# Also fixtures that tests of one folder use. In a conftest.py there, type checkers would see two modules of one name.
 pytest_plugins = (
     "dra_browser.fixtures",
     "dra_cluster.fixtures",
@@ -23,6 +23,9 @@ pytest_plugins = (
     "dra_cluster.storage",
     "dra_operating.fixtures",
     "dra_node.fixtures",
+    "dra_pytest.durations",
+    "dra_pytest.file_queue",
+    "dra_pytest.hangs",
 )
 # They need programs of their own, and run only where their folder is named, as their targets of `make` do.
 collect_ignore = ["e2e", "workloads", "machines"]

@@ -1,0 +1,1 @@
+"""Plugins for pytest that know nothing of the product."""
