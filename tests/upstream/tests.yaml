@@ -89,7 +89,7 @@ all:
   - TestVolumeBindingWithAntiAffinity
   - TestVolumeProvision
 
-# What .ci/run runs: tests that wait at least 30 seconds for the scheduler, so that a busy machine passes them.
+# A few tests that wait at least 30 seconds for the scheduler, so that a busy machine passes them.
 quick:
   - TestDRA/all/CompatibilityGroups
   - TestDRA/all/ExplicitExtendedResource

@@ -9,7 +9,6 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from itertools import groupby
 from pathlib import Path
 
@@ -44,18 +43,13 @@ def main() -> int:
 def _run(program: Path, names: Sequence[str], skipped: Sequence[str], jobs: int) -> int:
     logs = Path(tempfile.mkdtemp(prefix="dra-upstream-"))
     _say(f"logs are in {logs}, and are kept if a test fails")
-    run_groups = partial(_run_groups, program, skipped)
-    results = run_groups(names, logs / "first", jobs)
-    failed = _failed(results)
-    if not failed:
-        shutil.rmtree(logs)
-        _say(f"all {len(results)} passed")
-        return 0
-    # Some tests give the scheduler five seconds, which a busy machine may not manage.
-    _say(f"running {len(failed)} again, one at a time")
-    still_failed = _failed(run_groups(failed, logs / "second", 1))
-    _say(f"{len(results) - len(failed)} passed at once, {len(failed)} ran again, {len(still_failed)} failed twice")
-    return int(bool(still_failed))
+    results = _run_groups(program, skipped, names, logs, jobs)
+    if failed := _failed(results):
+        _say(f"{len(failed)} of {len(results)} did not pass; their logs are in {logs}")
+        return 1
+    shutil.rmtree(logs)
+    _say(f"all {len(results)} passed")
+    return 0
 
 
 def _run_groups(program: Path, skipped: Sequence[str], names: Sequence[str], logs: Path, jobs: int) -> dict[str, str]:
