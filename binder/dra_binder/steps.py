@@ -12,6 +12,7 @@ from dra_binder.prechecks import is_reusable, special_claims, unusable
 from dra_binder.settings import BinderSettings
 from dra_binder.stops import GiveUp, Retry, Stop
 from dra_binder.undo import discard
+from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
 from dra_kube.retry import Backoff
 from dra_scheduling.model.bindrequests import BindRequest
@@ -26,12 +27,13 @@ LAST_DECISION = "dra-scheduler.dev/last-decision"
 POLLS = Backoff(0.01, 0.32)
 
 
-async def read_claims(ports: Ports, plan: Plan) -> dict[ObjectKey, ResourceClaim] | GiveUp:
-    """Return the regular claims of the plan by key, from the cache where that has them."""
+async def read_claims(ports: Ports, plan: Plan, *, is_cached: bool = True) -> dict[ObjectKey, ResourceClaim] | GiveUp:
+    """Return the regular claims of the plan by key, with `is_cached` from the cache where that has them."""
     claims: dict[ObjectKey, ResourceClaim] = {}
     for regular in plan.regular:
+        cached = ports.view.claim(regular.key) if is_cached else None
         try:
-            claims[regular.key] = ports.view.claim(regular.key) or await ports.claims.get(regular.key)
+            claims[regular.key] = cached or await ports.claims.get(regular.key)
         except MissingError:
             return GiveUp(f"claim {regular.key} does not exist")
     return claims
@@ -256,3 +258,6 @@ def _kept(claim: ResourceClaim, decided: AllocationResult | None) -> ResourceCla
             "as where the feature gate DRADeviceBindingConditions is off"
         )
     return claim
+
+
+keep_old_names(__name__)

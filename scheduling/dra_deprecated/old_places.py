@@ -30,8 +30,9 @@ def moved() -> dict[str, dict[str, tuple[str, str]]]:
 def dropped() -> dict[str, dict[str, object]]:
     """Return for each old module the constants that have no successor, with their last values."""
     table: dict[str, dict[str, object]] = {}
-    for module, name, value in (row.split(maxsplit=2) for row in _rows("dropped.txt")):
-        table.setdefault(module, {})[name] = literal_eval(value)
+    for module, name, text in (row.split(maxsplit=2) for row in _rows("dropped.txt")):
+        value = literal_eval(text)
+        table.setdefault(module, {})[name] = frozenset(value) if isinstance(value, set) else value
     return table
 
 

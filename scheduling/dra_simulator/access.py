@@ -16,6 +16,7 @@ from pykube import HTTPClient, KubeConfig
 from dra_access.blocking import RouteAdapter
 from dra_access.connection import Credentials, connect
 from dra_access.errors import NoAccessError
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR, EvictionEvent
@@ -300,3 +301,6 @@ def may_be_missing(kind: ApiKind) -> bool:
 
 def _no_access(error: NoAccessError) -> UnusableInputError:
     return UnusableInputError(InputProblem("cluster", "kubeconfig", "-", f"expected access to a cluster: {error}"))
+
+
+keep_old_names(__name__)

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.fault_reports import NOT_HEALTHY, TAINTED
@@ -188,3 +189,6 @@ def _subgroup_rows(group: SubgroupState, label: str, indent: str) -> Iterator[tu
     for child in group.sub_groups:
         branch, below = ("└─ ", "   ") if child is group.sub_groups[-1] else ("├─ ", "│  ")
         yield from _subgroup_rows(child, indent + branch + child.name, indent + below)
+
+
+keep_old_names(__name__)

@@ -3,10 +3,18 @@
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TextIO
 
+import msgspec
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.slices import DeviceSelector
 from dra_scheduling.wire import WireFault
 from dra_simulator.api_validation.request_fields import selector_faults
 from dra_simulator.check.findings import Remarks, error
+from dra_simulator.gang_states import GangState, gang_states
+from dra_simulator.gangs import GangRecord, gang_record, gang_tables
 from dra_simulator.output import Block, show
 from dra_simulator.schema import schema_faults
 from dra_simulator.workloads import WorkloadPodTemplate
@@ -27,3 +35,14 @@ def compile_remarks(selectors: Sequence[DeviceSelector], path: str) -> Remarks:
 def draw(blocks: Sequence[Block], stream: TextIO) -> None:
     """Write the blocks as `show` does."""
     show(blocks, stream)
+
+
+def gang_records(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> list[GangRecord]:
+    """Return `gang_states` as JSON has them."""
+    return [gang_record(one) for one in gang_states(cluster, waiting)]
+
+
+def gang_blocks(records: Sequence[GangRecord]) -> list[Block]:
+    """Return `gang_tables` of such records."""
+    keyed = (one | {"key": JobKey(one["namespace"], one["name"], one["kind"]), "faults": None} for one in records)
+    return list(gang_tables([msgspec.convert(one, GangState) for one in keyed]))

@@ -1,4 +1,4 @@
-"""Programs in the words of the first release work, and are told today's."""
+"""Programs in the words of an earlier release work, and are told today's."""
 
 import subprocess
 import sys
@@ -26,9 +26,9 @@ from dra_scheduling.model.slices import DeviceSelector
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated:DeprecationWarning")
 
 
-def first_cluster(*kinds):
+def first_cluster(*kinds, release="7817166"):
     cluster = Cluster(scheduler_name="dra-scheduler")
-    objects = [read(one) for one in opened("7817166", "objects.json") if one["kind"] in kinds]
+    objects = [read(one) for one in opened(release, "objects.json") if one["kind"] in kinds]
     for one in objects:
         cluster.apply(one)
     return cluster, {(type(one).__name__, one.metadata.name): one for one in objects}
@@ -44,6 +44,9 @@ def test_a_dropped_constant_keeps_its_last_value():
     for module, values in dropped().items():
         assert {name: resolve(module, name) for name in values} == values
     assert resolve("dra_operator.watch.session", "GONE") == b'"code":410'
+    assert {resolve("dra_simulator.checks.fitting", "OF_ROOM")} == {
+        frozenset({"InsufficientResource", "ResourceNotServed"})
+    }
 
 
 def test_a_warning_names_the_new_place_and_the_line_of_the_caller():
@@ -149,6 +152,53 @@ def test_former_functions_of_the_command_line():
     assert other == {"day": "2026-01-01"}
     assert [one.path for one in fields_that_do_not_exist(pod)] == ["$.spec.node"]
     assert [one.path for one in compile_remarks([DeviceSelector()], "$")] == ["$[0].cel"]
+
+
+def test_records_and_tables_of_gangs_are_those_of_the_second_release():
+    from dra_simulator.gangs import gang_blocks, gang_records  # noqa: PLC0415
+
+    cluster, _ = first_cluster("Node", "Pod", "Job", "PodGroup", "Queue", "BindRequest", release="7b5b4c7d")
+    name, message = "pg-gang-401be948-efca-4505-872a-e0222423fa72", "the minimum has its nodes and is being bound"
+    tree = {"name": "", "minimum": 2, "pods": 2, "placed": 2, "nodes": ["gpus-6b0a75ee"], "subGroups": []}
+
+    (record,) = gang_records(cluster, {})
+    groups, reasons = gang_blocks([record])
+
+    assert record == {
+        "namespace": "default",
+        "name": name,
+        "kind": "PodGroup",
+        "owner": "Job/gang",
+        "queue": "default-queue",
+        "priority": 0,
+        "placed": 2,
+        "pending": 0,
+        "status": "GangBeingBound",
+        "message": message,
+        "tree": tree | {"required": "", "preferred": ""},
+    }
+    assert groups.rows == ((f"default/{name}", "default-queue", "0", "2", "2", "0", "", "GangBeingBound"),)
+    assert reasons.rows == ((f"default/{name}", message),)
+
+
+def test_the_right_to_consolidate_is_made_and_asked_as_in_the_second_release():
+    from dra_scheduling.cycle.allocate import schedule  # noqa: PLC0415
+    from dra_scheduling.victims.domain_search import SUBSET_TRIALS  # noqa: PLC0415
+    from dra_scheduling.victims.occupants import Occupants  # noqa: PLC0415
+    from dra_scheduling.victims.preemptor import preemptor_of  # noqa: PLC0415
+    from dra_scheduling.victims.rights import Consolidate  # noqa: PLC0415
+    from dra_scheduling.victims.units import Unit  # noqa: PLC0415
+
+    cluster, objects = first_cluster("Node", "ResourceSlice", "DeviceClass", "Pod", "ResourceClaim", release="7b5b4c7d")
+    refused = schedule(cluster, [objects["Pod", "planned"]]).outcomes
+    occupants = Occupants(cluster)
+    occupants.refresh()
+    (running,) = occupants.of([objects["Pod", "running"]])
+
+    rights = Consolidate(occupants, preemptor_of(cluster, refused))
+
+    assert rights.protection(Unit((running,), rights.tiers[running.standing])) == "without a controller"
+    assert SUBSET_TRIALS == 24
 
 
 def test_the_old_loader_can_be_extended():

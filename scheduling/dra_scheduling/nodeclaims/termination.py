@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.model.conditions import Condition, with_condition
 from dra_scheduling.model.nodeclaims import NodeClaim
@@ -109,3 +110,6 @@ def _shown(claim: NodeClaim, condition: Condition, now: str) -> ChangeStatus | N
     written = replace(condition, last_transition_time=now, observed_generation=claim.metadata.generation)
     status = replace(claim.status, conditions=with_condition(claim.status.conditions, written))
     return None if status == claim.status else ChangeStatus(status=status)
+
+
+keep_old_names(__name__)

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from operator import attrgetter
 from typing import NamedTuple
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.victims.bounds import RoomBound
 from dra_scheduling.victims.preemptor import Preemptor
@@ -241,3 +242,6 @@ class DomainSearch:
             self._counted.remove(unit)
             for bound in self._bounds:
                 bound.restore(unit.occupants)
+
+
+keep_old_names(__name__)

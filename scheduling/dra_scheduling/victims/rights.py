@@ -3,6 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from typing import ClassVar
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
@@ -115,3 +116,6 @@ class AwaitLeaving(Rights):
 
     def _queue_rank(self, standing: Standing) -> int | str:  # noqa: ARG002 - nobody is evicted
         return "not terminating"
+
+
+keep_old_names(__name__)
