@@ -1,7 +1,6 @@
 """What the operator relies on, asked of the server in memory and of the real one. Their answers have to be equal."""
 
-import uuid
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from urllib.parse import quote
 
@@ -12,6 +11,7 @@ from dra_apiserver.contract import Conversation, RealConversation
 from dra_apiserver.served_kinds import usual_kinds
 from dra_apiserver.server import APPLY_PATCH
 from dra_cluster.apart import Apart
+from dra_cluster.namespaces import own_namespace
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Json
 from dra_kube.errors import BudgetError, ConflictError, MissingError
 from dra_kube.resources import Target
@@ -419,16 +419,16 @@ async def test_the_server_in_memory_keeps_the_contract(name: str) -> None:
     await in_memory(name)
 
 
+@pytest.fixture
+def real(apart: Apart) -> Iterator[RealConversation]:
+    with own_namespace(apart.api) as namespace:
+        yield RealConversation(namespace, apart.api)
+
+
 @pytest.mark.controlplane
 @pytest.mark.parametrize("name", STORIES)
-async def test_the_real_server_gives_the_same_answers(name: str, apart: Apart) -> None:
-    real = RealConversation(f"test-{uuid.uuid4().hex[:8]}", apart.api)
-    apart.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": real.namespace}})
-    try:
-        await STORIES[name](real)
-    finally:
-        apart.api.request("DELETE", f"/api/v1/namespaces/{real.namespace}/pods", {"gracePeriodSeconds": 0})
-        apart.api.delete("v1/namespaces", real.namespace)
+async def test_the_real_server_gives_the_same_answers(name: str, real: RealConversation) -> None:
+    await STORIES[name](real)
 
     differences = list((await in_memory(name, real.namespace)).differences(real))
     assert not differences, "\n".join(differences)

@@ -2,12 +2,10 @@
 
 import asyncio
 from collections.abc import Iterator
-from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 import pytest
-import yaml
 
 from dra_binder.plan import Plan, make_plan, special_claim
 from dra_binder.ports import BindRequests, Claims, Pods
@@ -15,7 +13,6 @@ from dra_binding.world import NODE, SPECIAL_REQUEST, allocation, bind_request, s
 from dra_builders.values import pod, reserved_for
 from dra_controlplane.client import ApiClient
 from dra_controlplane.client import ApiError as ClientError
-from dra_controlplane.waiting import wait_until
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods
@@ -31,7 +28,6 @@ from dra_scheduling.wire import read_as, write
 from dra_simulator.testing.fake_ports import InMemoryBindRequests, InMemoryClaims, InMemoryPods
 from dra_simulator.testing.server import InMemoryServer
 
-CRD = Path(__file__).parents[2] / "crds" / "scheduling.run.ai_bindrequests.yaml"
 GONE = 404
 CONFLICT = 409
 INVALID = 422
@@ -106,8 +102,6 @@ def in_memory() -> Backend:
 
 
 def real(api: ApiClient, namespace: str) -> Backend:
-    api.apply(yaml.safe_load(CRD.read_text()))
-    wait_until(lambda: is_served(api), "BindRequests to be served")
     container = {"name": "main", "image": "none", "resources": {"limits": {"example.com/gpu": 2}}}
     spec = {"schedulerName": "nobody", "containers": [container]}
     stored, neighbour = (
@@ -124,17 +118,10 @@ def real(api: ApiClient, namespace: str) -> Backend:
     return Backend(KubeClaims(through), KubePods(through), KubeBindRequests(through), stored, neighbour, request)
 
 
-def is_served(api: ApiClient) -> bool:
-    try:
-        api.list("scheduling.run.ai/v1alpha2/bindrequests")
-    except ClientError:
-        return False
-    return True
-
-
 @pytest.fixture(params=["in memory", pytest.param("real", marks=pytest.mark.controlplane)])
 def backend(request: pytest.FixtureRequest) -> Iterator[Backend]:
     if request.param == "real":
+        request.getfixturevalue("nobody_else")
         yield real(request.getfixturevalue("api"), request.getfixturevalue("namespace"))
     else:
         yield in_memory()

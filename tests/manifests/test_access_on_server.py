@@ -1,4 +1,3 @@
-import uuid
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -6,6 +5,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_cluster.namespaces import own_namespace
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.installation import resources
 from dra_controlplane.server import ControlPlane
@@ -17,12 +17,6 @@ HERE = Path(__file__).parent
 BASE = HERE.parents[1] / "manifests/base"
 SHIPPED = list(resources(BASE))
 TABLE = yaml.safe_load((HERE / "can-and-cannot.yaml").read_text())
-CASES = [
-    pytest.param(account, answer, rule, id=f"{account}-{answer}-{rule[0]}-{rule[2]}")
-    for account, answers in TABLE.items()
-    for answer, rules in answers.items()
-    for rule in rules
-]
 LEASE = ("create", "coordination.k8s.io", "leases")
 CLAIM: Json = {
     "apiVersion": "resource.k8s.io/v1",
@@ -51,9 +45,14 @@ def may(api: ApiClient, account: str, namespace: str, attributes: Json) -> bool:
 
 
 @pytest.fixture(scope="module")
-def accounts(api: ApiClient) -> Iterator[str]:
+def home(api: ApiClient) -> Iterator[str]:
+    with own_namespace(api) as name:
+        yield name
+
+
+@pytest.fixture(scope="module")
+def accounts(api: ApiClient, home: str) -> Iterator[str]:
     """A namespace with the shipped accounts, roles and bindings in it, in the place of the system's own."""
-    home = f"test-{uuid.uuid4().hex[:8]}"
     documents = [moved(document, home) for document in resources(BASE / "access")]
     for document in documents:
         api.apply(document)
@@ -66,7 +65,6 @@ def accounts(api: ApiClient) -> Iterator[str]:
     for document in documents:
         if document["kind"] == "ClusterRoleBinding":
             api.delete("rbac.authorization.k8s.io/v1/clusterrolebindings", document["metadata"]["name"])
-    api.delete("v1/namespaces", home)
 
 
 def moved(document: Json, home: str) -> Json:
@@ -78,15 +76,16 @@ def moved(document: Json, home: str) -> Json:
     return local
 
 
-@pytest.mark.parametrize(("account", "answer", "rule"), CASES)
-def test_an_account_may_do_its_work_and_nothing_else(
-    account: str, answer: str, rule: list[str], api: ApiClient, accounts: str
-) -> None:
-    verb, group, resource = rule
-    plural, _, subresource = resource.partition("/")
-    attributes = {"verb": verb, "group": group, "resource": plural, "subresource": subresource}
+@pytest.mark.parametrize("account", TABLE)
+def test_an_account_may_do_its_work_and_nothing_else(account: str, api: ApiClient, accounts: str) -> None:
+    def answer_to(verb: str, group: str, resource: str) -> str:
+        plural, _, subresource = resource.partition("/")
+        attributes = {"verb": verb, "group": group, "resource": plural, "subresource": subresource}
+        return "can" if may(api, account, accounts, attributes) else "cannot"
 
-    assert may(api, account, accounts, attributes) is (answer == "can")
+    expected = [(answer, rule) for answer, rules in TABLE[account].items() for rule in rules]
+
+    assert [(answer, rule) for answer, rule in expected if answer_to(*rule) != answer] == []
 
 
 @pytest.mark.parametrize(("account", "other"), [("dra-scheduler", "dra-binder"), ("dra-binder", "dra-scheduler")])
@@ -157,13 +156,13 @@ def role_binding(role: str, account: str, namespace: str) -> Json:
     }
 
 
-@pytest.mark.parametrize("document", SHIPPED, ids=lambda one: f"{one['kind']}-{one['metadata']['name']}")
-def test_the_server_takes_what_is_shipped(document: Json, try_to_create: Send, namespace: str) -> None:
-    # Under names that are free, and in a namespace that is there.
-    metadata = {**document["metadata"], "name": f"{document['metadata']['name']}-{namespace}"}
-    metadata.pop("namespace", None)
-
-    assert try_to_create({**document, "metadata": metadata})["kind"] == document["kind"]
+def test_the_server_takes_what_is_shipped(try_to_create: Send, namespace: str, subtests: pytest.Subtests) -> None:
+    for document in SHIPPED:
+        # Under names that are free, and in a namespace that is there.
+        metadata = {**document["metadata"], "name": f"{document['metadata']['name']}-{namespace}"}
+        metadata.pop("namespace", None)
+        with subtests.test(f"{document['kind']} {document['metadata']['name']}"):
+            assert try_to_create({**document, "metadata": metadata})["kind"] == document["kind"]
 
 
 def enforce(api: ApiClient, try_to_create: Send, namespace: str, labels: Json) -> ApiError:
@@ -180,21 +179,13 @@ def enforce(api: ApiClient, try_to_create: Send, namespace: str, labels: Json) -
     return wait_until(refusal, "the policy to be in force")
 
 
-@pytest.mark.parametrize("name", ["dra-scheduler", "dra-binder"])
-def test_the_operators_pods_pass_the_strictest_policy(
-    name: str, api: ApiClient, try_to_create: Send, namespace: str
-) -> None:
+def test_the_operators_pods_pass_the_strictest_policy(api: ApiClient, try_to_create: Send, namespace: str) -> None:
     documents = {(document["kind"], document["metadata"]["name"]): document for document in SHIPPED}
     labels = documents["Namespace", "dra-scheduler-system"]["metadata"]["labels"]
-    enforce(api, try_to_create, namespace, labels)
-    template = documents["Deployment", name]["spec"]["template"]
+    refusal = enforce(api, try_to_create, namespace, labels)
+    assert (refusal.code, 'violates PodSecurity "restricted' in refusal.message) == (403, True)
 
-    pod = try_to_create({"apiVersion": "v1", "kind": "Pod", **template, "metadata": {"name": name}})
-
-    assert pod["spec"]["priority"] == 2_000_000_000
-
-
-def test_the_policy_is_in_force(api: ApiClient, try_to_create: Send, namespace: str) -> None:
-    labels = {"pod-security.kubernetes.io/enforce": "restricted"}
-
-    assert enforce(api, try_to_create, namespace, labels).code == 403
+    for name in ("dra-scheduler", "dra-binder"):
+        template = documents["Deployment", name]["spec"]["template"]
+        pod = try_to_create({"apiVersion": "v1", "kind": "Pod", **template, "metadata": {"name": name}})
+        assert pod["spec"]["priority"] == 2_000_000_000

@@ -33,24 +33,21 @@ def fields(error: ApiError) -> set[str]:
     return {cause["field"] for cause in error.body["details"]["causes"]}
 
 
-def name_of(case: Json) -> str:
-    return str(case["name"])
+def test_the_server_refuses(bind_request: Json, try_to_create: Send, subtests: pytest.Subtests) -> None:
+    for case in REFUSED:
+        with subtests.test(case["name"]):
+            with pytest.raises(ApiError) as refused:
+                try_to_create(merged(bind_request, case["patch"]))
+
+            assert refused.value.code == 422
+            assert case["field"] in fields(refused.value)
 
 
-@pytest.mark.parametrize("case", REFUSED, ids=name_of)
-def test_the_server_refuses(case: Json, bind_request: Json, try_to_create: Send) -> None:
-    with pytest.raises(ApiError) as refused:
-        try_to_create(merged(bind_request, case["patch"]))
-
-    assert refused.value.code == 422
-    assert case["field"] in fields(refused.value)
-
-
-@pytest.mark.parametrize("case", ACCEPTED, ids=name_of)
-def test_the_server_takes_and_keeps(case: Json, bind_request: Json, try_to_create: Send) -> None:
-    wanted = merged(bind_request, case["patch"])
-
-    assert try_to_create(wanted)["spec"] == wanted["spec"]
+def test_the_server_takes_and_keeps(bind_request: Json, try_to_create: Send, subtests: pytest.Subtests) -> None:
+    for case in ACCEPTED:
+        wanted = merged(bind_request, case["patch"])
+        with subtests.test(case["name"]):
+            assert try_to_create(wanted)["spec"] == wanted["spec"]
 
 
 def test_a_misspelt_field_is_named(bind_request: Json, try_to_create: Send) -> None:

@@ -1,6 +1,5 @@
 """The shipped policies for fractions of GPUs on a real server, which must agree with the library's mapping."""
 
-from collections.abc import Iterator
 from copy import deepcopy
 from pathlib import Path
 
@@ -18,12 +17,6 @@ SPEC = {"schedulerName": "dra-scheduler", "containers": [{"name": name, "image":
 PATH = "/api/v1/namespaces/default/pods?dryRun=All"
 
 
-@pytest.fixture(scope="module")
-def admitting(api: ApiClient) -> Iterator[ApiClient]:
-    with fraction_policies(api):
-        yield api
-
-
 def pod_of(annotations: Json, spec: Json) -> Json:
     metadata = {"name": "notebook", "namespace": "default", "annotations": annotations}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
@@ -33,8 +26,14 @@ def without_token(spec: Json) -> Json:
     return {**SPEC, "automountServiceAccountToken": False, **spec}
 
 
-@pytest.mark.parametrize("case", [one for one in CASES if "refused" in one], ids=lambda one: str(one["annotations"]))
-def test_server_and_library_refuse_with_the_same_words(admitting: ApiClient, case: Json) -> None:
+def test_server_and_library_agree(api: ApiClient, subtests: pytest.Subtests) -> None:
+    with fraction_policies(api):
+        for case in CASES:
+            with subtests.test(str(case["annotations"])):
+                (assert_refused_with_the_same_words if "refused" in case else assert_the_same_claim_is_added)(api, case)
+
+
+def assert_refused_with_the_same_words(admitting: ApiClient, case: Json) -> None:
     pod = pod_of(case["annotations"], without_token(case.get("spec", {})))
 
     with pytest.raises(ApiError) as refusal:
@@ -45,10 +44,8 @@ def test_server_and_library_refuse_with_the_same_words(admitting: ApiClient, cas
     assert str(refusal.value).endswith(f"denied request: {problem}")
 
 
-@pytest.mark.parametrize(
-    "case", [one for one in CASES if "refused" not in one], ids=lambda one: str(one["annotations"])
-)
-def test_server_and_library_add_the_same_claim_once_and_nothing_else(admitting: ApiClient, case: Json) -> None:
+def assert_the_same_claim_is_added(admitting: ApiClient, case: Json) -> None:
+    """It is added once, and nothing else is."""
     spec = without_token(case.get("spec", {}))
     defaulted = admitting.request("POST", PATH, pod_of({}, spec))["spec"]
     expected = deepcopy(defaulted)

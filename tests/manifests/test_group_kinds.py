@@ -22,13 +22,15 @@ CASES = [
 ]
 
 
-@pytest.mark.parametrize(("body", "refused"), CASES)
-def test_the_server_validates(body: Json, refused: str | None, try_to_create: Callable[[Json], Json]) -> None:
-    if refused is None:
-        assert try_to_create(body)["spec"] == body["spec"]
-    else:
-        with pytest.raises(ApiError, match=re.escape(refused)):
-            try_to_create(body)
+def test_the_server_validates(try_to_create: Callable[[Json], Json], subtests: pytest.Subtests) -> None:
+    for case in CASES:
+        body, refused = case.values
+        with subtests.test(case.id):
+            if refused is None:
+                assert try_to_create(body)["spec"] == body["spec"]
+            else:
+                with pytest.raises(ApiError, match=re.escape(refused)):
+                    try_to_create(body)
 
 
 @pytest.mark.parametrize(("body", "refused"), CASES)

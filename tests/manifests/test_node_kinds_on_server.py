@@ -70,29 +70,31 @@ def make(api: ApiClient, create: Send) -> Iterator[Send]:
         api.delete(PLURALS[document["kind"]], document["metadata"]["name"])
 
 
-@pytest.mark.parametrize("case", REFUSED, ids=lambda case: case["name"])
-def test_the_server_refuses(case: Json, try_to_create: Send) -> None:
-    with pytest.raises(ApiError) as refused:
-        try_to_create(merged(BASES[case["kind"]], case["patch"]))
+def test_the_server_refuses(try_to_create: Send, subtests: pytest.Subtests) -> None:
+    for case in REFUSED:
+        with subtests.test(case["name"]):
+            with pytest.raises(ApiError) as refused:
+                try_to_create(merged(BASES[case["kind"]], case["patch"]))
 
-    assert refused.value.code == 422
-    assert case["field"] in {cause["field"] for cause in refused.value.body["details"]["causes"]}
-
-
-@pytest.mark.parametrize("case", ACCEPTED, ids=lambda case: case["name"])
-def test_the_server_takes_and_keeps(case: Json, try_to_create: Send) -> None:
-    api_version = BASES[case["kind"]]["apiVersion"]
-    document = {"apiVersion": api_version, "kind": case["kind"], "metadata": {"name": "a"}, "spec": case["spec"]}
-
-    kept = try_to_create(document)
-
-    assert merged(kept["spec"], case["spec"]) == kept["spec"]
-    assert read(kept).spec == read(document).spec  # type: ignore[union-attr]
+            assert refused.value.code == 422
+            assert case["field"] in {cause["field"] for cause in refused.value.body["details"]["causes"]}
 
 
-@pytest.mark.parametrize("sample", SAMPLES.values(), ids=["/".join(key) for key in SAMPLES])
-def test_the_server_takes_a_sample_and_keeps_what_it_means(sample: Json, try_to_create: Send) -> None:
-    assert read(try_to_create(sample)).spec == read(sample).spec  # type: ignore[union-attr]
+def test_the_server_takes_and_keeps(try_to_create: Send, subtests: pytest.Subtests) -> None:
+    for case in ACCEPTED:
+        api_version = BASES[case["kind"]]["apiVersion"]
+        document = {"apiVersion": api_version, "kind": case["kind"], "metadata": {"name": "a"}, "spec": case["spec"]}
+        with subtests.test(case["name"]):
+            kept = try_to_create(document)
+
+            assert merged(kept["spec"], case["spec"]) == kept["spec"]
+            assert read(kept).spec == read(document).spec  # type: ignore[union-attr]
+
+
+def test_the_server_takes_the_samples_and_keeps_what_they_mean(try_to_create: Send, subtests: pytest.Subtests) -> None:
+    for key, sample in SAMPLES.items():
+        with subtests.test("/".join(key)):
+            assert read(try_to_create(sample)).spec == read(sample).spec  # type: ignore[union-attr]
 
 
 def test_a_node_claim_that_the_library_writes_comes_back_as_it_was(make: Send) -> None:

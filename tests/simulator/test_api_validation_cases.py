@@ -82,16 +82,16 @@ def test_simulate_leaves_out_a_slice_that_a_server_refuses(verdict: str, frame: 
     assert ("ResourceSlice validated: $.spec" in ended.err) == (verdict == "refused")
 
 
-@pytest.mark.controlplane
-@pytest.mark.parametrize(("verdict", "frame", "part"), CASES)
-def test_a_real_server_gives_the_same_verdict(api: ApiClient, verdict: str, frame: str, part: str) -> None:
-    body = manifest(frame, part)
-    path = f"{PATHS[body['kind']]}?dryRun=All"
-    if verdict == "accepted":
-        api.request("POST", path, body)
-    else:
-        with pytest.raises(ApiError, match="422 Invalid"):
-            api.request("POST", path, body)
+def test_a_real_server_gives_the_same_verdicts(api: ApiClient, subtests: pytest.Subtests) -> None:
+    for verdict, frame, part in CASES:
+        body = manifest(frame, part)
+        path = f"{PATHS[body['kind']]}?dryRun=All"
+        with subtests.test(f"{frame}: {part}"):
+            if verdict == "accepted":
+                api.request("POST", path, body)
+            else:
+                with pytest.raises(ApiError, match="422 Invalid"):
+                    api.request("POST", path, body)
 
 
 PARTITION = "devices: [{name: d, attributes: {%s}, consumesCounters: [{counterSet: s, counters: {m: {value: 1}}}]}]"
