@@ -4,7 +4,6 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_binder.evictions import Evicted
 from dra_binder.plan import Bound
@@ -12,6 +11,7 @@ from dra_binding.drivers import BROKEN, add_waiting, attach_later, later, say
 from dra_binding.world import NAMESPACE, NODE, POD, World, device
 from dra_builders.storage_manifests import csi_volume, mounts, volume_claim
 from dra_builders.values import claim, node, request
+from dra_cases.case_files import load_yaml
 from dra_kube.api import Json
 from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
@@ -21,7 +21,7 @@ from dra_scheduling.wire import read_as, write
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule
 from dra_simulator.testing.server import Stored
 
-CASES = yaml.safe_load(Path(__file__).with_name("volumes.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("volumes.yaml").read_text())
 OBJECTS: dict[str, tuple[type[Stored], ObjectKey]] = {
     "pod": (Pod, ObjectKey(NAMESPACE, POD)),
     "request": (BindRequest, ObjectKey(NAMESPACE, POD)),

@@ -2,13 +2,13 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from kube_cel import AttributeValue, DeviceView
 from kube_cel.quantity import Quantity
 from kube_cel.semver import Version
 
-TRUTH = yaml.safe_load((Path(__file__).parent / "truth.yaml").read_text())
+TRUTH = load_yaml((Path(__file__).parent / "truth.yaml").read_text())
 
 
 @pytest.fixture(scope="session")

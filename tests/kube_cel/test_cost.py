@@ -1,8 +1,8 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from kube_cel import (
     CelErrorKind,
     DeviceView,
@@ -12,7 +12,7 @@ from kube_cel import (
     estimate_cost,
 )
 
-COSTS = yaml.safe_load((Path(__file__).parent / "costs.yaml").read_text())
+COSTS = load_yaml((Path(__file__).parent / "costs.yaml").read_text())
 DEVICE = DeviceView.of("acc.example.org", {}, {})
 PAIR = {"a list": "[{0}, {0}]", "a map": "{{'a': {0}, 'b': {0}}}", "a sum": "{0} + {0}"}
 

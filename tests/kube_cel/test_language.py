@@ -1,11 +1,11 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from kube_cel import DeviceView, compile_selector
 
-LANGUAGE = yaml.safe_load((Path(__file__).parent / "language.yaml").read_text())
+LANGUAGE = load_yaml((Path(__file__).parent / "language.yaml").read_text())
 
 
 @pytest.mark.parametrize("expression", LANGUAGE["grammar"])

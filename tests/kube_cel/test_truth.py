@@ -1,8 +1,8 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from kube_cel import (
     CelErrorKind,
     CompileError,
@@ -12,7 +12,7 @@ from kube_cel import (
     compile_selector,
 )
 
-TRUTH = yaml.safe_load((Path(__file__).parent / "truth.yaml").read_text())
+TRUTH = load_yaml((Path(__file__).parent / "truth.yaml").read_text())
 LETTERS = {
     CelErrorKind.NO_SUCH_KEY: "K",
     CelErrorKind.NO_SUCH_OVERLOAD: "O",

@@ -3,8 +3,8 @@ from pathlib import Path
 
 import msgspec
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_controlplane.client import Json
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.bindrequests import BindRequest
@@ -14,7 +14,7 @@ CRD = Path(__file__).parents[2] / "crds/scheduling.run.ai_bindrequests.yaml"
 
 @pytest.fixture(scope="module")
 def schema() -> Json:
-    definition = yaml.safe_load(CRD.read_text())
+    definition = load_yaml(CRD.read_text())
     (version,) = definition["spec"]["versions"]
     assert (version["name"], version["served"], version["storage"]) == ("v1alpha2", True, True)
     top: Json = version["schema"]["openAPIV3Schema"]

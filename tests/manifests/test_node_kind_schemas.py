@@ -2,8 +2,8 @@ from pathlib import Path
 
 import msgspec
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_controlplane.client import Json
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.instancetypes import InstanceType
@@ -19,7 +19,7 @@ KINDS = [
 
 
 def schema_in(file: str) -> Json:
-    (version,) = yaml.safe_load((CRDS / file).read_text())["spec"]["versions"]
+    (version,) = load_yaml((CRDS / file).read_text())["spec"]["versions"]
     schema: Json = version["schema"]["openAPIV3Schema"]
     return schema
 

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_cases.command import dra
 from dra_controlplane.client import ApiClient, ApiError, Json
 
@@ -53,7 +54,7 @@ PATHS = {
 }
 CASES = [
     (verdict, frame, part)
-    for verdict, frames in yaml.safe_load(Path(__file__).with_name("api_validation.yaml").read_bytes()).items()
+    for verdict, frames in load_yaml(Path(__file__).with_name("api_validation.yaml").read_bytes()).items()
     for frame, parts in frames.items()
     for part in parts
 ]

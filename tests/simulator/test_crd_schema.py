@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_simulator.crd_schema import refused_by_schema
 
 ROOT = Path(__file__).parents[2]
@@ -14,7 +15,7 @@ Json = dict[str, Any]
 
 
 def load(name: str) -> list[Json]:
-    found: list[Json] = yaml.safe_load((MANIFESTS / name).read_text())
+    found: list[Json] = load_yaml((MANIFESTS / name).read_text())
     return found
 
 

@@ -4,15 +4,15 @@ import re
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import gpu_classes, gpu_manifests
 from dra_builders.shorthand import Json, merged
+from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 
 FILE = Path(__file__).with_name("first_mistakes.yaml")
-CASES: Json = yaml.safe_load(FILE.read_text())
-SOUND: Json = yaml.safe_load("""
+CASES: Json = load_yaml(FILE.read_text())
+SOUND: Json = load_yaml("""
 run: check
 nodes: {a: {gpus: 2, labels: {rack: r1}}, b: {gpus: 2, labels: {rack: r2}}}
 quotas: {team: {quota: 2}}

@@ -6,8 +6,8 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
@@ -21,7 +21,7 @@ from dra_simulator.launch.simulated_provider import Catalogue, Provider
 from dra_simulator.load import load
 
 FAULTS = Path(os.environ.get("DRA_FAULTS", Path(__file__).parents[3] / "shared" / "corpus" / "faults"))
-CASES = yaml.safe_load(Path(__file__).with_name("known_faults.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("known_faults.yaml").read_text())
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(brake=False))
 PAUSES = (1, 10, 25, 80, 80, 80, 400)
 

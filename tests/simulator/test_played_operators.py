@@ -4,9 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_scheduling.model.pods import Pod
 from dra_simulator.check.group_objects import cluster_of_jobs
@@ -14,7 +14,7 @@ from dra_simulator.complete import complete
 from dra_simulator.load import Loaded, Manifest
 from kube_cel.quantity import Quantity
 
-CASES = yaml.safe_load(Path(__file__).with_name("played_operators.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("played_operators.yaml").read_text())
 
 
 def loaded(case: Json) -> Loaded:

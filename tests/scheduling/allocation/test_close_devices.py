@@ -7,9 +7,9 @@ from pathlib import Path
 from random import Random
 
 import pytest
-import yaml
 
 from dra_builders import manifests
+from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_kube.api import Json
 from dra_scheduling.allocation.allocator import allocate, fulfil
@@ -24,7 +24,7 @@ from dra_scheduling.devices.ledger import Ledger, Source
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.wire import read
 
-CASES = yaml.safe_load(Path(__file__).with_suffix(".yaml").with_stem("close_devices").read_text())
+CASES = load_yaml(Path(__file__).with_suffix(".yaml").with_stem("close_devices").read_text())
 GPU, NIC, ROOT = "gpu.example.com", "dra.net", "resource.kubernetes.io/pcieRoot"
 DRIVERS = {"g": GPU, "n": NIC}
 CLASSES = [

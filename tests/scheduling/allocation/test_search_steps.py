@@ -4,7 +4,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.values import (
@@ -18,6 +17,7 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_cases.case_files import load_yaml
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import allocate
 from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
@@ -35,7 +35,7 @@ from dra_scheduling.model.slices import (
 from kube_cel.quantity import Quantity
 
 Case = dict[str, Any]
-CASES: list[Case] = yaml.safe_load(Path(__file__).with_name("search_steps.yaml").read_text())
+CASES: list[Case] = load_yaml(Path(__file__).with_name("search_steps.yaml").read_text())
 PARTS = {"whole": (1, 80, 7), "half": (2, 40, 3), "quarter": (4, 20, 1)}
 """How many of each, and what one draws of memory and compute."""
 CLASSES = {driver: driver_class(driver) for driver in (GPU_DRIVER, NIC_DRIVER)}

@@ -1,15 +1,15 @@
 """Which refused pods ask other autoscalers for a node, in a cluster whose only node has no GPUs."""
 
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.cycle.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 
-CASES = yaml.safe_load("""
+CASES = load_yaml("""
 no limit: {pods: {p: {count: 3, queue: free}}, asking: 3}
 too large: {pods: {p: {gpus: 3}}, asking: 0}
 no such queue: {pods: {p: {queue: missing}}, asking: 0}

@@ -1,11 +1,11 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import in_queues
 from dra_builders.shorthand import Json
 from dra_builders.worlds import TYPE_LABEL
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, gpus, objects_of
 from dra_cases.invariants import checked_cycle
 from dra_scheduling.cluster import Cluster
@@ -13,7 +13,7 @@ from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.provisioning import provision
 from dra_scheduling.state.assignments import Assignment, Outcome
 
-CASES = {case["name"]: case for case in yaml.safe_load(Path(__file__).with_name("cases.yaml").read_text())}
+CASES = {case["name"]: case for case in load_yaml(Path(__file__).with_name("cases.yaml").read_text())}
 PLANS = {name: case for name, case in CASES.items() if "launched" in case}
 
 

@@ -1,15 +1,15 @@
 """What queues divide where some nodes take only some pods."""
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import GPU_NAME
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, gpus, objects
 from dra_scheduling.charges.device_measure import DeviceMeasure
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
 
 # Queue a holds the four GPUs of n1. `n2` has four more, and `shares` are those of a and b.
-CASES = yaml.safe_load("""
+CASES = load_yaml("""
 cordoned: {n2: {closed: true}, shares: [2, 2]}
 control plane: {n2: {taints: ["node-role.kubernetes.io/control-plane:NoSchedule"]}, shares: [2, 2]}
 not ready: {n2: &down {status: {conditions: [{type: Ready, status: Unknown}]}}, shares: [2, 2]}

@@ -4,7 +4,6 @@ import random
 from pathlib import Path
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_bench.weeks import Week, objects_of
@@ -12,6 +11,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.backlogs import Backlog
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.gpu_clusters import objects_of as gpu_objects
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -25,7 +25,7 @@ from dra_scheduling.model.podgroups import LinePlace
 from dra_simulator.job_replay.player import JobReplay, play
 from dra_simulator.job_tables.rows import JobRow
 
-CASES = yaml.safe_load(Path(__file__).with_name("expected_starts.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)

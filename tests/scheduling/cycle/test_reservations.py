@@ -4,12 +4,12 @@ from pathlib import Path
 from random import Random
 
 import pytest
-import yaml
 from msgspec import json
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
@@ -24,7 +24,7 @@ from dra_scheduling.model.holds import RESERVATION
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import read, write
 
-CASES = yaml.load(Path(__file__).with_name("reservations.yaml").read_text(), yaml.CSafeLoader)
+CASES = load_yaml(Path(__file__).with_name("reservations.yaml").read_text())
 RESTARTS = ("never", "stored", "replayed")
 REFUSED = (PodCondition(type="PodScheduled", status="False", reason="Unschedulable"),)
 

@@ -3,11 +3,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_builders.values import container, device_class, pod
+from dra_cases.case_files import load_yaml
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
@@ -24,7 +24,7 @@ from dra_scheduling.model.pods import Container, ContainerExtendedResourceReques
 
 GPU, NIC = "example.com/gpu", "example.com/nic"
 NAMES = {"gpu": GPU, "nic": NIC, "implicit": implicit_name("gpuc")}
-CASES = yaml.safe_load(Path(__file__).with_name("special_claims.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("special_claims.yaml").read_text())
 
 
 def parsed_container(text: str) -> tuple[str, Container]:

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import merged
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_operating.core import ToldCore
 from dra_scheduling.cluster.plugin_results import node_scores
@@ -13,7 +13,7 @@ from dra_scheduling.cluster.pod_refusals import present_class
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 
-FILE = yaml.safe_load(Path(__file__).with_name("device_waste.yaml").read_text())
+FILE = load_yaml(Path(__file__).with_name("device_waste.yaml").read_text())
 CASES = [
     pytest.param(case, pod, id=f"{case['name']}, {number}")
     for case in FILE["cases"]

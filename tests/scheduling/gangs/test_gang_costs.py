@@ -1,12 +1,12 @@
 """What gangs cost, in search steps and calls. A figure that rises is a regression."""
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
 from dra_cases.call_counts import calls_of
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.cluster import Cluster
@@ -18,7 +18,7 @@ from dra_scheduling.model.pods import Node, PodResourceClaim
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable
 
 # On 42 nodes of 8 GPUs, in ten racks of four nodes and one of two.
-SEARCHES = yaml.safe_load("""
+SEARCHES = load_yaml("""
 four in a rack: {g: {min: 4, required: rack}, pods: {p: 4x1}, fits: true, steps: 464}
 all devices: {g: {min: 336}, pods: {p: 336x1}, fits: true, steps: 36988}
 more pods than recursion could take: {g: {min: 1100}, pods: {p: {count: 1100}}, fits: true, steps: 121020}

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import msgspec
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
 from dra_builders.staged_workloads import KINDS, claim_template, claims_of
+from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
 from dra_scenarios.offline import _observed
@@ -33,7 +33,7 @@ from dra_simulator.launch.simulated_provider import Catalogue, Provider
 from dra_simulator.result import result_of
 from dra_simulator.simulate import simulation_of
 
-CASES = yaml.load(Path(__file__).with_name("leaders.yaml").read_text(), yaml.CSafeLoader)
+CASES = load_yaml(Path(__file__).with_name("leaders.yaml").read_text())
 PRIORITIES = {"priorities": {"usual": 50, "high": 75}}
 
 

@@ -4,9 +4,9 @@ from collections import Counter
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_scheduling.grouping.gang_shapes import LWS_SIZE, SHAPES, ShapeInput
 from dra_scheduling.jobs.job import MemberGroup
 from dra_scheduling.jobs.owner_kinds import OWNER_KINDS, GroupedBy
@@ -18,7 +18,7 @@ from dra_simulator.check.group_objects import cluster_of_jobs
 from dra_simulator.complete import complete
 from dra_simulator.load import Loaded, Manifest
 
-CASES = yaml.safe_load(Path(__file__).with_name("workloads.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("workloads.yaml").read_text())
 
 
 def shape(group: MemberGroup, pods: Counter[str]) -> str:

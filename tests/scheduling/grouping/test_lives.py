@@ -4,10 +4,10 @@ import random
 from pathlib import Path
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.shorthand import merged
+from dra_cases.case_files import load_yaml
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
@@ -22,7 +22,7 @@ from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read
 
-CASES = yaml.safe_load(Path(__file__).with_name("lives.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("lives.yaml").read_text())
 PHASES = {"pending": "Pending", "running": "Running", "done": "Succeeded"}
 
 

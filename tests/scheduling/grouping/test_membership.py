@@ -4,11 +4,11 @@ from itertools import permutations
 from pathlib import Path
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.groups import member_of, pod_group
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey, is_empty_relay
 from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, Job
@@ -20,7 +20,7 @@ from dra_scheduling.model.podgroups import MANAGED_BY, PodGroup, PodGroupSpec, P
 from dra_scheduling.model.queues import Queue
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read, write_value
 
-CASES = yaml.safe_load(Path(__file__).with_name("owners.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("owners.yaml").read_text())
 VERSIONS = {one.kind: f"{one.group}/v1" for one in OWNER_KINDS} | {kind: api for api, kind in KINDS}
 WATCHED = {one.kind: one for one in watched_owners(["Step=example.com/v2/steps", "Flow=example.com/v2/flows"])}
 CLASSES = [

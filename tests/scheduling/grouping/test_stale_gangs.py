@@ -4,10 +4,10 @@ from pathlib import Path
 
 import msgspec
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import NOW, VictimWorld
 from dra_scheduling.basics.times import time_of
@@ -22,7 +22,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
 
-CASES = yaml.safe_load(Path(__file__).with_name("stale.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("stale.yaml").read_text())
 INTERRUPTED_AT = 40
 
 

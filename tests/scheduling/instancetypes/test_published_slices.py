@@ -2,10 +2,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from dra_cases.case_files import load_yaml
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.model.instancetypes import InstanceType
@@ -24,7 +24,7 @@ def expanded(devices: dict[str, Any]) -> Expanded:
 
 
 def sample(file: str) -> Expanded:
-    result = expand(read_as(InstanceType, yaml.safe_load((SAMPLES / file).read_text())))
+    result = expand(read_as(InstanceType, load_yaml((SAMPLES / file).read_text())))
     assert isinstance(result, Expanded)
     return result
 

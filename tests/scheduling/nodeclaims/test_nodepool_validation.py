@@ -2,10 +2,10 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 from msgspec.structs import replace
 
 from dra_builders.values import node, quantities
+from dra_cases.case_files import load_yaml
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
 from dra_scheduling.model.nodepools import NodePool
@@ -13,7 +13,7 @@ from dra_scheduling.model.pods import NODE_POOL_LABEL
 from dra_scheduling.nodeclaims import pool_faults, pool_status
 from dra_scheduling.wire import read_as
 
-CASES = yaml.safe_load((Path(__file__).parent / "pools.yaml").read_text())
+CASES = load_yaml((Path(__file__).parent / "pools.yaml").read_text())
 REFERENCE = {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"}
 NOW, LATER = "2026-01-01T00:00:00Z", "2026-01-01T00:01:00Z"
 

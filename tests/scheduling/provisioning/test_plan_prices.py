@@ -1,15 +1,15 @@
 """Pods share a new node only where that is no dearer than smaller nodes."""
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import GPU_NAME
 from dra_builders.worlds import TYPE_LABEL
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_scheduling.provisioning import plan
 
 # `prices` are by the number of GPUs of a type, which has four cores for each. `makes` are those numbers.
-CASES = yaml.safe_load("""
+CASES = load_yaml("""
 two small nodes: {prices: {1: 1, 4: 5.7, 8: 16.3}, pods: {p: {count: 2}}, makes: [1, 1]}
 no single cut pays: {prices: {1: 1, 4: 4.2}, pods: {p: {count: 4}}, makes: [1, 1, 1, 1]}
 nor for many pods: {prices: {1: 1, 4: 5.7, 8: 16}, pods: {p: {count: 6}}, makes: [1, 1, 1, 1, 1, 1]}

@@ -2,8 +2,7 @@
 
 from pathlib import Path
 
-import yaml
-
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.queue_tables import queue, tree_of
 from dra_scheduling.cycle.allocate import schedule
@@ -11,7 +10,7 @@ from dra_scheduling.model.queues import Queue
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import read
 
-SHIPPED = read(yaml.safe_load((Path(__file__).parents[3] / "manifests/overlays/queues/default-queue.yaml").read_text()))
+SHIPPED = read(load_yaml((Path(__file__).parents[3] / "manifests/overlays/queues/default-queue.yaml").read_text()))
 
 
 def test_a_non_preemptible_pod_without_a_queue_gets_a_gpu() -> None:

@@ -3,15 +3,15 @@
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json, merged
+from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 
-CASES = yaml.safe_load(Path(__file__).with_name("wake_ups.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("wake_ups.yaml").read_text())
 
 
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)

@@ -4,8 +4,8 @@ from typing import Any, get_args
 
 import msgspec
 import pytest
-import yaml
 
+from dra_cases.case_files import load_yaml
 from dra_scheduling.wire import KINDS, InvalidObjectError, WireFault, faults_of, read, unknown_fields_of
 
 CRDS = Path(__file__).parents[3] / "crds"
@@ -26,7 +26,7 @@ OF_KUBERNETES = {"$.spec.requirements[].minValues", "$.spec.devices.groups[].tai
 
 
 def with_spec(text: str, **spec: object) -> dict[str, Any]:
-    raw: dict[str, Any] = yaml.safe_load(text)
+    raw: dict[str, Any] = load_yaml(text)
     return {**raw, "spec": {**raw["spec"], **spec}}
 
 
@@ -137,7 +137,7 @@ def test_a_field_that_nobody_knows_is_told_of_our_kinds(raw: object, told: list[
     ],
 )
 def test_the_fields_that_are_known_are_those_of_the_schema(name: str, api: tuple[str, str]) -> None:
-    crd = yaml.safe_load((CRDS / f"{name}.yaml").read_text())
+    crd = load_yaml((CRDS / f"{name}.yaml").read_text())
     (version,) = crd["spec"]["versions"]
     root = msgspec.inspect.type_info(KINDS[api])
 

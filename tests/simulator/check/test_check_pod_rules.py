@@ -4,12 +4,12 @@ import re
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_builders.worlds import manifests
+from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, findings
 
-CASES = yaml.safe_load(Path(__file__).with_name("pod_rules.yaml").read_text())
+CASES = load_yaml(Path(__file__).with_name("pod_rules.yaml").read_text())
 NODES = {"a1": {"labels": {"zone": "a"}}, "b1": {"labels": {"zone": "b"}}}
 
 

@@ -6,10 +6,12 @@
 import re
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import msgspec
-import yaml
+
+from dra_cases.case_files import load_yaml
 
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "scheduling"
@@ -83,13 +85,14 @@ class Behaviours(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def read_behaviours(text: str = "") -> Behaviours:
     """The committed file, or another one given as text."""
-    return msgspec.convert(yaml.safe_load(text or FILE.read_text()), Behaviours)
+    return msgspec.convert(load_yaml(text or FILE.read_text()), Behaviours)
 
 
+@cache
 def names_in(file: str) -> list[str]:
     """The cases of a YAML file, or the test functions of a module."""
     text = (FOLDER / file).read_text()
-    return [case["name"] for case in yaml.safe_load(text)] if file.endswith(".yaml") else TEST.findall(text)
+    return [case["name"] for case in load_yaml(text)] if file.endswith(".yaml") else TEST.findall(text)
 
 
 def page(behaviours: Behaviours) -> str:

@@ -7,11 +7,11 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from pathlib import Path
 
 import pytest
-import yaml
 
 from dra_apiserver.client import MemoryApi
 from dra_builders.shorthand import Json, merged
 from dra_builders.worlds import manifests
+from dra_cases.case_files import load_yaml
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operating.watching import show
@@ -27,7 +27,7 @@ from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 
-CASES = yaml.safe_load(Path(__file__).with_name("foreign_claims.yaml").read_text())["cases"]
+CASES = load_yaml(Path(__file__).with_name("foreign_claims.yaml").read_text())["cases"]
 CLASS = {"nodeClassRef": {"group": "karpenter.kwok.sh", "kind": "KWOKNodeClass", "name": "default"}}
 SUPPLY: Json = {
     "pools": {"default": {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}},
