@@ -14,7 +14,8 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-ROOT = Path(__file__).parent.parent
+from dra_checkout import ROOT, project_files
+
 # A package called operator here would take the place of Python's own module.
 NO_PACKAGE = ("operator", "binder", "scheduling", "tests")
 PACKAGES = (
@@ -47,31 +48,25 @@ REGISTRY = re.compile(r"py[p]i\.org|python[h]osted\.org|npm[j]s\.|proxy\.go[l]an
 MACHINE_PATH = re.compile(r"(?<![\w./$-])/(?:home/|root/|Users/|tm[p]/|wor[k]/main|wor[k]/shared)")
 
 
-def project_files() -> Iterator[tuple[str, Path]]:
-    for path in ROOT.rglob("*"):
-        inside = path.relative_to(ROOT)
-        hidden = any((part.startswith(".") and part != ".ci") or part == "__pycache__" for part in inside.parts)
-        if path.is_file() and not hidden:
-            yield inside.as_posix(), path
-
-
 def product_modules() -> Iterator[tuple[str, Path]]:
-    for name, path in project_files():
-        if path.suffix == ".py" and name.startswith(tuple(f"{package}/" for package in PACKAGES)):
-            yield name, path
+    for package in PACKAGES:
+        for path in project_files(ROOT / package, "*.py"):
+            yield path.relative_to(ROOT).as_posix(), path
 
 
 def lines() -> Iterator[tuple[str, str]]:
-    for name, path in project_files():
+    for path in project_files():
+        name = path.relative_to(ROOT)
         for number, line in enumerate(path.read_text(errors="replace").splitlines(), start=1):
             yield f"{name}:{number}", line
 
 
 @pytest.mark.parametrize("folder", NO_PACKAGE)
 def test_a_top_level_folder_is_no_package(folder: str) -> None:
-    below = ROOT.glob(f"{folder}/**/__init__.py") if folder == "tests" else [ROOT / folder / "__init__.py"]
+    packages = [path.parent for path in project_files(ROOT / folder, "__init__.py")]
 
-    assert [path for path in below if path.exists() and not path.parent.name.startswith("dra_")] == []
+    assert ROOT / folder not in packages
+    assert folder != "tests" or [path for path in packages if not path.name.startswith("dra_")] == []
 
 
 @pytest.mark.parametrize("package", PACKAGES)
@@ -96,7 +91,9 @@ def dependencies() -> dict[str, Requirement]:
 def test_every_imported_library_is_declared() -> None:
     own = {Path(package).name for package in PACKAGES}
     graph = grimp.build_graph(*own, include_external_packages=True, exclude_type_checking_imports=True, cache_dir=None)
-    imported = {module.partition(".")[0] for module in graph.modules} - own - sys.stdlib_module_names
+    modules = (".".join(Path(name).with_suffix("").parts[1:]) for name, _ in product_modules())
+    imports = (graph.find_modules_directly_imported_by(module.removesuffix(".__init__")) for module in modules)
+    imported = {module.partition(".")[0] for module in chain(*imports)} - own - sys.stdlib_module_names
     homes, declared = packages_distributions(), dependencies().keys()
 
     assert [name for name in imported if declared.isdisjoint(map(canonicalize_name, homes.get(name, ())))] == []
@@ -141,7 +138,8 @@ def test_no_path_of_one_machine_is_named() -> None:
 
 
 def test_what_repeats_a_test_in_memory_names_one_that_exists() -> None:
-    texts = {path.relative_to(ROOT / "tests").as_posix(): path.read_text() for path in ROOT.glob("tests/**/test_*.py")}
+    tests = project_files(ROOT / "tests", "test_*.py")
+    texts = {path.relative_to(ROOT / "tests").as_posix(): path.read_text() for path in tests}
     named = [one for text in texts.values() for one in re.findall(r'mark\.repeats\(\s*"(.+)::(.+)"', text)]
 
     assert named

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from dra_checkout import FOLDERS, project_files
 from dra_docs import MANUAL, PAGES, ROOT, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
 from dra_simulator.explain.remedies import POD_REMEDIES, REMEDIES
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
 PRODUCT = ("scheduling", "binder", "operator")
-FOLDERS = (*PRODUCT, "tests", "docs", "crds", "manifests", ".ci")
 LINK = re.compile(r"\]\(([^)#\s]*)(#[^)\s]+)?\)")
 REASON = re.compile(r'(?:reason=|_refusal\(|_waiting\()"([A-Z][A-Za-z]+)"')
 CONSTANT = re.compile(r'^[A-Z_]+ = "([A-Z][A-Za-z]+)"$', re.MULTILINE)
@@ -37,8 +37,7 @@ SUBRESOURCES = ("/status", "/finalizers")
 
 @cache
 def files() -> tuple[Path, ...]:
-    found = (path for folder in FOLDERS for path in (ROOT / folder).rglob("*"))
-    return tuple(path for path in found if path.is_file() and "__pycache__" not in path.parts)
+    return tuple(path for path in project_files() if path.parent != ROOT)
 
 
 @cache
@@ -62,7 +61,8 @@ def anchors(page: Path) -> set[str]:
 
 
 def reasons() -> Iterator[str]:
-    sources = {path.name: path.read_text() for path in LIBRARY.rglob("*.py") if path.parent.name not in NOT_OF_PODS}
+    modules = project_files(LIBRARY, "*.py")
+    sources = {path.name: path.read_text() for path in modules if path.parent.name not in NOT_OF_PODS}
     for text in sources.values():
         yield from REASON.findall(text)
     for name in ("allocation_refusals.py", "claim_validation.py"):

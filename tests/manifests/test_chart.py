@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_checkout import project_files
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS, ROOT, documents
 from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render
@@ -28,7 +29,10 @@ from dra_tools.programs import program
 REMEDY = "make manifests"
 EVERYTHING = yaml.safe_load(Path(__file__).with_name("every-option.yaml").read_text())
 SHIPPED = sorted(
-    path for folder in (CRDS, MANIFESTS) for path in folder.rglob("*.y*ml") if path.parent != CHART / "templates"
+    path
+    for folder in (CRDS, MANIFESTS)
+    for path in project_files(folder, "*.y*ml")
+    if path.parent != CHART / "templates"
 )
 
 
@@ -63,7 +67,7 @@ def test_the_files_of_the_chart_follow_the_code() -> None:
     files = chart_files()
 
     assert [path.name for path, text in files.items() if path.read_text() != text] == [], REMEDY
-    assert set(COPIED_CRDS.iterdir()) <= files.keys(), REMEDY
+    assert set(project_files(COPIED_CRDS)) <= files.keys(), REMEDY
 
 
 def test_the_kustomizations_follow_the_chart() -> None:
@@ -81,7 +85,7 @@ def test_helm_finds_no_fault() -> None:
 
 
 def test_the_crds_are_those_of_the_folder_and_helm_keeps_them(everything: dict[str, Json]) -> None:
-    for path in CRDS.iterdir():
+    for path in project_files(CRDS):
         for one in documents(path):
             one["metadata"]["annotations"] = {"helm.sh/resource-policy": "keep"}
             assert everything[f"{one['kind']}/{one['metadata']['name']}"] == one

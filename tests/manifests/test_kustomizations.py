@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_checkout import ROOT, project_files
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
 from dra_manifests.chart import WITHOUT_CRDS, render
@@ -14,8 +15,7 @@ from dra_scheduling import __version__
 from dra_simulator.install.uninstall_command import INSTALLED
 from dra_tools.programs import program
 
-ROOT = Path(__file__).parents[2]
-FOLDERS = sorted(path.parent for path in (ROOT / "manifests").rglob("kustomization.yaml"))
+FOLDERS = sorted(path.parent for path in project_files(ROOT / "manifests", "kustomization.yaml"))
 BASE = ROOT / "manifests/base"
 DEVELOPMENT = ROOT / "manifests/overlays/development"
 KWOK = ROOT / "manifests/overlays/kwok"
@@ -50,7 +50,7 @@ def test_every_file_has_its_place(folder: Path) -> None:
     content = kustomization(folder)
     listed = {*content["resources"], *(entry["path"] for entry in content.get("patches", []) if "path" in entry)}
 
-    files = {path.name for path in folder.glob("*.yaml")} - {"kustomization.yaml"}
+    files = {path.name for path in project_files(folder, "*.yaml") if path.parent == folder} - {"kustomization.yaml"}
     assert {name for name in listed if name.endswith(".yaml")} == files
     assert all((folder / name).exists() for name in listed)
 

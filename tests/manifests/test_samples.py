@@ -6,14 +6,16 @@ from typing import Any
 import pytest
 import yaml
 
+from dra_checkout import project_files
 from dra_controlplane.client import Json
 from dra_scheduling.wire import read
 from dra_simulator.__main__ import main
 
 SAMPLES = Path(__file__).parents[2] / "manifests/samples"
+FILES = project_files(SAMPLES, "*.yaml")
 DOCUMENTS = [
     (f"{path.name}-{number}", document)
-    for path in sorted(SAMPLES.rglob("*.yaml"))
+    for path in FILES
     for number, document in enumerate(yaml.safe_load_all(path.read_text()))
 ]
 NAMES = [name for name, _ in DOCUMENTS]
@@ -61,7 +63,7 @@ def test_no_two_samples_have_one_name() -> None:
 
 
 def test_the_samples_do_what_they_say(capsys: pytest.CaptureFixture[str]) -> None:
-    code = main(["simulate", str(SAMPLES), "-o", "json"])
+    code = main(["simulate", *map(str, FILES), "-o", "json"])
 
     result = json.loads(capsys.readouterr().out)
     assert code == 0

@@ -1,10 +1,10 @@
 """The manual and the other Markdown files, as the tests read them."""
 
 import re
-from pathlib import Path
 
-ROOT = Path(__file__).parents[3]
-MANUAL = tuple(sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / "docs").rglob("*.md")))
+from dra_checkout import ROOT, project_files
+
+MANUAL = tuple(path.relative_to(ROOT).as_posix() for path in project_files(ROOT / "docs", "*.md"))
 PAGES = (
     "README.md",
     "CONTRIBUTING.md",
