@@ -7,12 +7,17 @@ PY := $(BIN)/python
 SYNCED := $(VENV)/.synced
 
 TOOLS := PYTHONPATH=$(CURDIR)/tests/support:$(CURDIR)/tests/tools
-SECOND_TRIES ?= 2
+# What ruff reads. A scratch file beside these is its owner's business.
+OURS := scheduling binder operator tests docs manifests README.md CONTRIBUTING.md CHANGELOG.md pyproject.toml
 SAMPLE := $(if $(FULL),,--sample)
-SERVERS := $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+# Control planes side by side: one more than there are cores, because their tests mostly wait.
+SERVERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
+# Tests start the operator hundreds of times. Without cached bytecode, each start compiles all of it.
+unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo test test-unit test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo announce-build test test-unit test-server coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -37,25 +42,21 @@ lock: $(SYNCED) ## pin the newest versions that pyproject.toml allows (needs uv)
 demo: $(if $(filter real,$(NODE)),node,control-plane) ## show every kind of pod, and a node made for one, on a real API server (KEEP=1 leaves it running; NODE=real runs the pods)
 	@$(TOOLS) KEEP=$(KEEP) NODE=$(NODE) $(PY) -m dra_demo
 
-# Built beforehand, because it may take longer than a test may. What needs no server runs on all cores; then the rest, file
-# by file, on SERVERS control planes: one more than there are cores, because such tests mostly wait. pytest ends with 5
-# where it has no tests to run, as one half has when PYTEST_ARGS names a folder of the other.
-# Real processes race otherwise on a full machine, so up to SECOND_TRIES failed tests of the second half run again, alone.
-test: control-plane ## run the tests (FULL=1: also further seeds, and what repeats on the real server a test in memory; SECOND_TRIES=0: no second try there)
-	@$(TOOLS) $(PY) -m dra_oracle.build >/dev/null || echo "oracle: not built, the tests that need it are skipped"
-	@unit=0; server=0; \
-	$(BIN)/pytest -n auto -m "not controlplane" $(SAMPLE) $(PYTEST_ARGS) || unit=$$?; \
-	$(BIN)/pytest -n $(SERVERS) --dist loadfile -m controlplane $(SAMPLE) $(PYTEST_ARGS) || server=$$?; \
-	again="$(BIN)/pytest --last-failed --last-failed-no-failures none -m controlplane"; \
-	if test $$server = 1 && failed=$$($$again --collect-only -q | grep -c ::) && test $$failed -le $(SECOND_TRIES); then \
-		echo "second try: $$failed failed on the real server. If they pass now, the failure above is a race: please report it"; \
-		$$again -v && server=0; \
-	fi; \
-	$(TOOLS) $(PY) -m dra_browser.chromium_program; \
-	test $$unit.$$server != 5.5 && { test $$unit = 0 || test $$unit = 5; } && { test $$server = 0 || test $$server = 5; }
+# Before the environment is installed, which takes minutes itself. A Python that is too old for this is refused there.
+announce-build:
+	@$(TOOLS) $(firstword $(wildcard $(PY)) $(PYTHON)) -m dra_test.builds 2>/dev/null || true
 
-test-unit: sync ## run the tests that need no API server, on all cores (5 minutes; FULL=1: also further seeds)
-	@$(BIN)/pytest -n auto -m "not controlplane" $(SAMPLE) $(PYTEST_ARGS)
+test: announce-build sync ## run test-unit and test-server (FULL=1: also further seeds; PYTEST_ARGS="tests/binder -k undo")
+	@$(TEST) $(PYTEST_ARGS)
+
+test-unit: sync ## run the tests that need neither an API server nor Go, on all cores
+	@$(TEST) --half unit $(PYTEST_ARGS)
+
+test-server: sync ## run the tests on the real API server and against Kubernetes' code, which are built once (SERVERS=3)
+	@$(TEST) --half server $(PYTEST_ARGS)
+
+coverage: sync ## measure branch coverage of the product under make test FULL=1, in all processes (needs PYTHON=python3.14 VENV=.venv-3.14)
+	@$(TOOLS) $(PY) -m dra_coverage
 
 test-workloads: control-plane ## run workloads under the real JobSet, LeaderWorkerSet, KubeRay and MPI controllers (Linux; ONLY="steady and lws")
 	@$(TOOLS) $(PY) -m dra_workloads $(if $(ONLY),-k "$(ONLY)") $(PYTEST_ARGS)
@@ -71,14 +72,14 @@ node: sync ## build the control plane, and kubelet, containerd, runc, drivers an
 	@$(TOOLS) $(PY) -m dra_node build
 
 lint: sync ## check format, rules, types and import contracts
-	$(BIN)/ruff format --check
-	$(BIN)/ruff check
+	$(BIN)/ruff format --check $(OURS)
+	$(BIN)/ruff check $(OURS)
 	$(BIN)/mypy
 	$(BIN)/lint-imports
 
 fmt: sync ## rewrite what ruff can mend
-	$(BIN)/ruff format
-	$(BIN)/ruff check --fix
+	$(BIN)/ruff format $(OURS)
+	$(BIN)/ruff check --fix $(OURS)
 
 docs: sync ## build the manual into build/site; a broken link is an error
 	$(BIN)/mkdocs build --strict --site-dir build/site

@@ -36,12 +36,15 @@ settings.register_profile("reproducible", UNTIMED, derandomize=True, max_example
 settings.register_profile("long", UNTIMED, max_examples=5_000)
 settings.register_profile(sampling.PROFILE, UNTIMED, derandomize=True, max_examples=100 // sampling.EVERY)
 
-# A run of only the tests on the real server does not read these folders, which hold most of the others.
-WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "kube_cel", "oracle", "soak"))
+# The second half of the tests does not read these folders, which hold most of the first.
+WITHOUT_SERVER = tuple(Path(__file__).with_name(name) for name in ("scheduling", "kube_cel", "soak"))
+# These fixtures are built with Go, like the control plane, so their tests belong to the second half.
+ORACLES = frozenset({"kubernetes", "kube_scheduler"})
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--sample", action="store_true", help="leave out further seeds, and what repeats other tests")
+    parser.addoption("--half", choices=("unit", "server"), help="only the tests that need no Go, or only the others")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -52,7 +55,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    return (config.getoption("markexpr") == "controlplane" and collection_path in WITHOUT_SERVER) or None
+    return (config.getoption("half") == "server" and collection_path in WITHOUT_SERVER) or None
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
@@ -60,12 +63,18 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if "control_plane" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.controlplane)
-        if item.get_closest_marker("controlplane") and any(map(item.path.is_relative_to, WITHOUT_SERVER)):
+        if half_of(item) == "server" and any(map(item.path.is_relative_to, WITHOUT_SERVER)):
             raise pytest.UsageError(f"{item.nodeid} needs the real server, but its folder is in WITHOUT_SERVER")
-    if config.getoption("sample"):
-        left_out = set(sampling.beyond_the_sample(items))
-        config.hook.pytest_deselected(items=list(left_out))
-        items[:] = [item for item in items if item not in left_out]
+    left_out = set(sampling.beyond_the_sample(items)) if config.getoption("sample") else set()
+    if half := config.getoption("half"):
+        left_out.update(item for item in items if half_of(item) != half)
+    config.hook.pytest_deselected(items=list(left_out))
+    items[:] = [item for item in items if item not in left_out]
+
+
+def half_of(item: pytest.Item) -> str:
+    needs_go = item.get_closest_marker("controlplane") or not ORACLES.isdisjoint(getattr(item, "fixturenames", ()))
+    return "server" if needs_go else "unit"
 
 
 def pytest_collection_finish() -> None:

@@ -61,6 +61,29 @@ def test_a_failed_build_shows_what_the_compiler_said(tmp_path: Path, monkeypatch
         build_programs()
 
 
+def test_a_build_goes_on_where_it_was_cut_off(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    compiler = f"""
+        test "$1" = version && echo go version go1.99.0 && exit
+        while [ "$1" != -o ]; do shift; done
+        basename "$2" >>{tmp_path}/started
+        echo half >>"$2"; chmod +x "$2"
+        case "$2" in *apiserver*) mkdir {tmp_path}/once && kill -9 $$;; esac
+        echo whole >>"$2"
+    """
+    monkeypatch.setenv("PATH", str(program(tmp_path / "bin" / "go", compiler).parent), prepend=":")
+    with pytest.raises(ControlPlaneError, match="build of kube-apiserver"):
+        build_programs()
+
+    programs = build_programs()
+    # As after a crash of the machine.
+    programs.scheduler.write_text("")
+    build_programs()
+
+    started = [line.split(".")[1].removeprefix("kube-") for line in (tmp_path / "started").read_text().split()]
+    assert started == ["etcd", "apiserver", "apiserver", "controller-manager", "scheduler", "scheduler"]
+    assert programs.apiserver.read_text() == "half\nwhole\n"
+
+
 def test_go_on_path_is_taken_when_it_is_new_enough(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     go = program(tmp_path / "bin" / "go", "echo go version go1.26.1 linux/amd64")
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")

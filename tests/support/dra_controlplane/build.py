@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.go_build import GoProgram, build_missing, cache_root, pinned_version
+from dra_controlplane.go_build import GoProgram, build_missing, cache_root, is_program, pinned_version
 
 DEFAULT_VERSION = "1.37"
 KUBERNETES = "k8s.io/kubernetes"
@@ -45,6 +45,11 @@ class Module:
     cache: Path
 
 
+def known_versions() -> list[str]:
+    """The versions that ``DRA_KUBERNETES`` may ask for."""
+    return sorted(module.parent.name.removeprefix("v") for module in HOME.glob("v*/go.mod"))
+
+
 def chosen_module() -> Module:
     """The module of the Kubernetes version that ``DRA_KUBERNETES`` asks for.
 
@@ -54,7 +59,7 @@ def chosen_module() -> Module:
     wanted = os.environ.get("DRA_KUBERNETES") or DEFAULT_VERSION
     source = HOME / f"v{wanted}"
     if not (source / "go.mod").is_file():
-        known = ", ".join(sorted(folder.name.removeprefix("v") for folder in HOME.glob("v*")))
+        known = ", ".join(known_versions())
         raise ControlPlaneError(f"DRA_KUBERNETES={wanted}: there is no such version here, only {known}")
     digest = hashlib.sha256((source / "go.sum").read_bytes()).hexdigest()[:16]
     version = pinned_version(source, KUBERNETES)
@@ -73,21 +78,25 @@ def find_programs() -> Programs:
     return _found(module)
 
 
+def missing_programs() -> list[GoProgram]:
+    """What `build_programs` would build. Raises as `chosen_module`."""
+    module = chosen_module()
+    stamp = f"{VERSION_STAMP}{module.version}"
+    return [
+        GoProgram(target=module.cache / name, module=module.source, package=package, link_flags=stamp)
+        for name, package in PACKAGES.items()
+        if _present(name, module) is None
+    ]
+
+
 def build_programs() -> Programs:
     """The programs, after building what is missing (about 6 minutes for all on two cores).
 
     Raises:
         ControlPlaneError: no Go, or a build failed.
     """
-    module = chosen_module()
-    stamp = f"{VERSION_STAMP}{module.version}"
-    missing = [
-        GoProgram(target=module.cache / name, module=module.source, package=package, link_flags=stamp)
-        for name, package in PACKAGES.items()
-        if _present(name, module) is None
-    ]
-    build_missing(missing, _say)
-    return _found(module)
+    build_missing(missing_programs(), _say)
+    return _found(chosen_module())
 
 
 def _found(module: Module) -> Programs:
@@ -103,7 +112,7 @@ def _found(module: Module) -> Programs:
 def _present(name: str, module: Module) -> Path | None:
     assets = os.environ.get("KUBEBUILDER_ASSETS")
     folders = [Path(assets), module.cache] if assets else [module.cache]
-    return next((folder / name for folder in folders if os.access(folder / name, os.X_OK)), None)
+    return next((folder / name for folder in folders if is_program(folder / name)), None)
 
 
 def _say(line: str) -> None:

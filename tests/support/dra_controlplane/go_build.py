@@ -43,8 +43,13 @@ class GoProgram:
 
     @property
     def is_built(self) -> bool:
-        """Whether the program is in the cache. A crash of the machine may leave an empty file."""
-        return os.access(self.target, os.X_OK) and self.target.stat().st_size > 0
+        """Whether the program is in the cache."""
+        return is_program(self.target)
+
+
+def is_program(path: Path) -> bool:
+    """Whether a file can be run. A crash of the machine may leave an empty one."""
+    return os.access(path, os.X_OK) and path.stat().st_size > 0
 
 
 def cache_root() -> Path:

@@ -1,7 +1,4 @@
-"""Builds the Go programs around Kubernetes' allocator and kube-scheduler's plugins, once, into the cache.
-
-Run as ``python -m dra_oracle.build``.
-"""
+"""Builds the Go programs around Kubernetes' allocator and kube-scheduler's plugins, once, into the cache."""
 
 import sys
 from pathlib import Path
@@ -28,6 +25,19 @@ def allocator_version(source: Path = SOURCE) -> str:
     return pinned_version(source, "k8s.io/dynamic-resource-allocation")
 
 
+def allocator_program(source: Path = SOURCE) -> GoProgram:
+    """The program around the allocator, built or not."""
+    target = cache_root() / f"oracle-{allocator_version(source)}-{source_digest(source)}" / NAME
+    return GoProgram(target=target, module=source, package=".")
+
+
+def plugins_program() -> GoProgram:
+    """The program around kube-scheduler's plugins, built or not."""
+    version = pinned_version(UPSTREAM_MODULE, KUBERNETES)
+    target = cache_root() / f"plugins-{version}-{source_digest(UPSTREAM_MODULE)}" / "scheduler-plugins"
+    return GoProgram(target=target, module=UPSTREAM_MODULE, package="./plugins", link_flags=f"{VERSION_STAMP}{version}")
+
+
 def build_program(source: Path = SOURCE) -> Path:
     """The program, built if its sources were never built before (half a minute on two cores, more with a cold cache).
 
@@ -35,16 +45,12 @@ def build_program(source: Path = SOURCE) -> Path:
         GoMissingError: no Go.
         OracleError: the build failed.
     """
-    target = cache_root() / f"oracle-{allocator_version(source)}-{source_digest(source)}" / NAME
-    return _built(GoProgram(target=target, module=source, package="."))
+    return _built(allocator_program(source))
 
 
 def build_plugins() -> Path:
     """The program around kube-scheduler's plugins; seconds to build after the control plane. Raises as above."""
-    version = pinned_version(UPSTREAM_MODULE, KUBERNETES)
-    target = cache_root() / f"plugins-{version}-{source_digest(UPSTREAM_MODULE)}" / "scheduler-plugins"
-    stamp = f"{VERSION_STAMP}{version}"
-    return _built(GoProgram(target=target, module=UPSTREAM_MODULE, package="./plugins", link_flags=stamp))
+    return _built(plugins_program())
 
 
 def _built(program: GoProgram) -> Path:
@@ -55,7 +61,3 @@ def _built(program: GoProgram) -> Path:
     except ControlPlaneError as error:
         raise GoMissingError(str(error)) from error
     return program.target
-
-
-if __name__ == "__main__":
-    print(build_program(), build_plugins(), sep="\n")

@@ -1,0 +1,85 @@
+"""`make test` builds only between its halves, runs each test once, and passes only if nothing failed."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from dra_checkout import ROOT
+from dra_controlplane.errors import ControlPlaneError
+from dra_test import builds, halves
+
+PASSED, FAILED, NONE = 0, 1, 5
+
+
+class Run:
+    """Both halves on a machine where etcd is missing. pytest ends with the code that is given for its half."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.calls: list[str] = []
+        self.build_error: BaseException | None = None
+        self._codes: dict[str, int] = {}
+        monkeypatch.setattr(halves, "_pytest", self._pytest)
+        monkeypatch.setattr(builds, "missing", lambda: ["etcd"])
+        monkeypatch.setattr(builds, "build", self._build)
+
+    def __call__(self, **codes: int) -> int:
+        self._codes = codes
+        return halves.run_halves(list(codes), "3", [])
+
+    def _pytest(self, half: str, *arguments: str, output: int | None = None) -> int:
+        name = half.removeprefix("--half=")
+        if "--collect-only" not in arguments:
+            self.calls.append(name)
+        return self._codes[name]
+
+    def _build(self) -> None:
+        self.calls.append("build")
+        if self.build_error:
+            raise self.build_error
+
+
+@pytest.fixture
+def run(monkeypatch: pytest.MonkeyPatch) -> Run:
+    return Run(monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("codes", "calls", "verdict"),
+    [
+        ({"unit": PASSED, "server": PASSED}, "unit build server", "PASSED"),
+        ({"unit": FAILED, "server": PASSED}, "unit build server", "FAILED"),
+        ({"unit": PASSED, "server": FAILED}, "unit build server", "FAILED"),
+        ({"unit": -9, "server": PASSED}, "unit build server", "FAILED"),
+        ({"unit": NONE, "server": PASSED}, "unit build server", "PASSED"),
+        ({"unit": PASSED, "server": NONE}, "unit server", "PASSED"),
+        ({"unit": NONE, "server": NONE}, "unit server", "FAILED"),
+        ({"unit": PASSED}, "unit", "PASSED"),
+    ],
+)
+def test_the_last_line_and_the_status_give_the_verdict(run: Run, capsys, codes, calls: str, verdict: str) -> None:
+    status = run(**codes)
+
+    assert run.calls == calls.split()
+    assert capsys.readouterr().out.splitlines()[-1].startswith(f"make test: {verdict} after 0:")
+    assert (status == 0) == (verdict == "PASSED")
+
+
+@pytest.mark.parametrize(("error", "status"), [(ControlPlaneError("no space"), 1), (KeyboardInterrupt(), 130)])
+def test_a_build_that_does_not_finish_ends_the_run(run: Run, error: BaseException, status: int) -> None:
+    run.build_error = error
+
+    assert (run(unit=PASSED, server=PASSED), run.calls) == (status, ["unit", "build"])
+
+
+def test_a_python_without_packages_says_what_will_be_built(tmp_path: Path) -> None:
+    paths = os.pathsep.join(str(ROOT / "tests" / name) for name in ("support", "tools"))
+    command = [sys.executable, "-S", "-m", "dra_test.builds"]
+
+    said = subprocess.check_output(command, env={"PYTHONPATH": paths, "XDG_CACHE_HOME": str(tmp_path)}, text=True)
+
+    assert "builds etcd, kube-apiserver, kube-controller-manager, kube-scheduler, dra-oracle, scheduler-plugins" in said
+    assert "minutes" in said
+    assert list(tmp_path.iterdir()) == []

@@ -1,0 +1,97 @@
+"""Runs both halves of the tests, and gives one verdict."""
+
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from pytest import ExitCode  # noqa: PT013  this is no test
+
+from dra_browser.chromium_program import SKIPPED, find_chromium
+from dra_controlplane.errors import ControlPlaneError
+from dra_controlplane.process import guarded
+from dra_oracle.build import OracleError
+from dra_test import builds
+
+UNIT, BUILD, SERVER = "tests without a server", "build", "tests on the real server"
+WORDS = {ExitCode.OK: "passed", ExitCode.NO_TESTS_COLLECTED: "none chosen", ExitCode.INTERRUPTED: "INTERRUPTED"}
+
+
+@dataclass(frozen=True)
+class Step:
+    """One step that has ended, with an exit code like pytest's."""
+
+    title: str
+    code: int
+    seconds: float
+
+    @property
+    def is_bad(self) -> bool:
+        return self.code not in {ExitCode.OK, ExitCode.NO_TESTS_COLLECTED}
+
+
+def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str]) -> int:
+    """Runs the halves that are named, also the second after a failure in the first; the exit status."""
+    steps: list[Step] = []
+
+    def step(title: str, run: Callable[[], int]) -> bool:
+        print(f"make test: {title}", flush=True)
+        started, code = time.monotonic(), ExitCode.INTERRUPTED
+        try:
+            code = run()
+        finally:
+            steps.append(Step(title, code, time.monotonic() - started))
+        return not steps[-1].is_bad
+
+    try:
+        must_build = "server" in halves and builds.missing()
+        if "unit" in halves:
+            step(UNIT, lambda: _pytest("--half=unit", "-n", "auto", "--dist=worksteal", *arguments))
+        if "server" in halves and (not must_build or step(BUILD, lambda: _build(arguments))):
+            step(SERVER, lambda: _pytest("--half=server", "-n", servers, "--dist=loadfile", *arguments))
+    except ControlPlaneError as error:
+        print(f"make test: {error}", file=sys.stderr)
+        return 2
+    except KeyboardInterrupt:
+        _verdict(steps, "INTERRUPTED")
+        return 130
+    has_tested = any(one.code == ExitCode.OK for one in steps if one.title != BUILD)
+    has_passed = has_tested and not any(one.is_bad for one in steps)
+    _verdict(steps, "PASSED" if has_passed else "FAILED")
+    return int(not has_passed)
+
+
+def _pytest(*arguments: str, output: int | None = None) -> int:
+    with subprocess.Popen([*guarded(), sys.executable, "-P", "-m", "pytest", *arguments], stdout=output) as process:
+        try:
+            return process.wait()
+        except KeyboardInterrupt:
+            # It has got Ctrl-C too, and stops its servers.
+            process.wait()
+            raise
+
+
+def _build(arguments: Sequence[str]) -> int:
+    code = _pytest("--half=server", "--collect-only", *arguments, output=subprocess.DEVNULL)
+    if code == ExitCode.NO_TESTS_COLLECTED:
+        return code
+    try:
+        builds.build()
+    except (ControlPlaneError, OracleError) as error:
+        print(error, file=sys.stderr)
+        return ExitCode.TESTS_FAILED
+    return ExitCode.OK
+
+
+def _verdict(steps: Sequence[Step], word: str) -> None:
+    print()
+    for step in steps:
+        print(f"make test: {step.title:<24} {_clock(step.seconds):>6}  {WORDS.get(step.code, 'FAILED')}")
+    if not find_chromium():
+        print(f"make test: {SKIPPED}")
+    print(f"make test: {word} after {_clock(sum(step.seconds for step in steps))}")
+
+
+def _clock(seconds: float) -> str:
+    return "{}:{:02}".format(*divmod(round(seconds), 60))
