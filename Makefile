@@ -17,7 +17,7 @@ TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
 unexport PYTHONDONTWRITEBYTECODE
 
 .DEFAULT_GOAL := help
-.PHONY: help sync lock demo announce-build test test-unit test-server coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
+.PHONY: help sync lock demo announce-build test test-unit test-server verify verify-table coverage test-workloads test-machines e2e node lint fmt docs example screenshot bench brute-force histories soak fuzz oracle upstream-tests answers manifests release run control-plane clean
 
 help: ## list what can be made
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -54,6 +54,12 @@ test-unit: sync ## run the tests that need neither an API server nor Go, on all 
 
 test-server: sync ## run the tests on the real API server and against Kubernetes' code, which are built once (SERVERS=3)
 	@$(TEST) --half server $(PYTEST_ARGS)
+
+verify: sync ## run all long suites, for hours, and go on where the last run stopped (ONLY="oracle soak"; AGAIN=1 repeats them)
+	@$(TOOLS) exec $(PY) -m dra_verify --only "$(ONLY)" $(if $(AGAIN),--again)
+
+verify-table: sync ## print the results of make verify, and run nothing
+	@$(TOOLS) $(PY) -m dra_verify --only "$(ONLY)" --table
 
 coverage: sync ## measure branch coverage of the product under make test FULL=1, in all processes (needs PYTHON=python3.14 VENV=.venv-3.14)
 	@$(TOOLS) $(PY) -m dra_coverage

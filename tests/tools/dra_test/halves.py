@@ -15,7 +15,8 @@ from dra_oracle.build import OracleError
 from dra_test import builds
 
 UNIT, BUILD, SERVER = "tests without a server", "build", "tests on the real server"
-WORDS = {ExitCode.OK: "passed", ExitCode.NO_TESTS_COLLECTED: "none chosen", ExitCode.INTERRUPTED: "INTERRUPTED"}
+CTRL_C = 130
+WORDS = {ExitCode.OK: "passed", ExitCode.NO_TESTS_COLLECTED: "none chosen", CTRL_C: "INTERRUPTED"}
 
 
 @dataclass(frozen=True)
@@ -37,7 +38,7 @@ def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str]) ->
 
     def step(title: str, run: Callable[[], int]) -> bool:
         print(f"make test: {title}", flush=True)
-        started, code = time.monotonic(), ExitCode.INTERRUPTED
+        started, code = time.monotonic(), CTRL_C
         try:
             code = run()
         finally:
@@ -55,7 +56,7 @@ def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str]) ->
         return 2
     except KeyboardInterrupt:
         _verdict(steps, "INTERRUPTED")
-        return 130
+        return CTRL_C
     has_tested = any(one.code == ExitCode.OK for one in steps if one.title != BUILD)
     has_passed = has_tested and not any(one.is_bad for one in steps)
     _verdict(steps, "PASSED" if has_passed else "FAILED")

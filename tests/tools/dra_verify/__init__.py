@@ -1,0 +1,1 @@
+"""`make verify`: all long suites, one after the other, with stored results."""
