@@ -75,7 +75,7 @@ e2e: node ## run pods on real nodes: kubelet, containerd, runc and DRA drivers (
 	@$(BIN)/pytest tests/e2e -v -n 2 --dist worksteal --timeout 1800 $(PYTEST_ARGS)
 
 node: sync ## build the control plane, and kubelet, containerd, runc, drivers and kubectl for real nodes (once)
-	@$(TOOLS) $(PY) -m dra_node build
+	@$(TOOLS) $(PY) -m dra_node
 
 lint: sync ## check format, rules, types and import contracts
 	$(BIN)/ruff format --check $(OURS)

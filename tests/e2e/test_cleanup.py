@@ -9,8 +9,6 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
-import pytest
-
 from dra_controlplane.installation import ROOT
 from dra_controlplane.waiting import wait_until
 from dra_node import machine
@@ -85,7 +83,6 @@ def running_owner(folder: Path) -> Iterator[Owner]:
         yield Owner(process)
 
 
-@pytest.mark.smoke
 def test_nothing_is_left_after_kill_9(tmp_path: Path) -> None:
     before = machine_state()
     with running_owner(tmp_path) as owner:

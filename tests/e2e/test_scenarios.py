@@ -9,9 +9,7 @@ from dra_node.scenario import Scenario, play, read_scenarios
 ALL = sorted(read_scenarios(), key=lambda one: (one.is_disruptive, one.gates, len(one.nodes), bool(one.settings)))
 
 
-@pytest.mark.parametrize(
-    "scenario", [pytest.param(one, id=one.name, marks=[pytest.mark.smoke] if one.smoke else []) for one in ALL]
-)
+@pytest.mark.parametrize("scenario", ALL, ids=lambda one: one.name)
 def test_scenario(scenario: Scenario, clusters: Clusters) -> None:
     if scenario.is_disruptive:
         clusters.discard()

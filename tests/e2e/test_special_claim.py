@@ -70,7 +70,6 @@ def test_the_right_mapping_brings_the_device_into_the_container(cluster: RealClu
     assert cluster.violations(by_hand.steps.namespace) == []
 
 
-@pytest.mark.smoke
 @pytest.mark.parametrize("mapping", [None, MAPPING | {"requestName": "other"}], ids=["missing", "wrong"])
 def test_a_bad_mapping_is_silent_at_kubelet_but_found_in_the_container(
     cluster: RealCluster, by_hand: BindByHand, mapping: Json | None

@@ -32,7 +32,7 @@ def test_without_root_there_is_one_line_and_an_exit_code_of_its_own() -> None:
     code = "import os, sys; from dra_node.__main__ import main; os.geteuid() or os.seteuid(65534); sys.exit(main())"
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
 
-    ended = subprocess.run([sys.executable, "-c", code, "build"], env=environment, capture_output=True, check=False)
+    ended = subprocess.run([sys.executable, "-c", code], env=environment, capture_output=True, check=False)
 
     assert (ended.returncode, ended.stdout, ended.stderr) == (77, b"", b"node: a real node needs root on Linux\n")
 

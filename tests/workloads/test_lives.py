@@ -14,8 +14,7 @@ def cases():
     for mode in Mode:
         for name, life in LIVES.items():
             if mode.suits(life):
-                marks = [pytest.mark.smoke] if life.smoke and mode is Mode.RESTARTS else []
-                yield pytest.param(mode, name, id=f"{mode.value}-{name}", marks=marks)
+                yield pytest.param(mode, name, id=f"{mode.value}-{name}")
 
 
 @pytest.fixture(scope="module")

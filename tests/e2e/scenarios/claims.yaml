@@ -1,5 +1,4 @@
 name: template-claim
-smoke: true
 steps:
   - templates: {gpu: {requests: [{name: gpu, exactly: {deviceClassName: gpu.example.com}}]}}
   - pods:
@@ -9,7 +8,6 @@ steps:
   - sees: {trainer: {main: 1, logger: 0}}
 ---
 name: requests-in-different-containers
-smoke: true
 steps:
   - templates:
       pipeline:
@@ -27,7 +25,6 @@ steps:
 ---
 # The container names the request, the allocation its subrequest.
 name: first-available
-smoke: true
 steps:
   - templates:
       elastic:
@@ -45,7 +42,6 @@ steps:
   - sees: {trainer: {main: 3, monitor: 3}}
 ---
 name: shared-claim-is-freed-with-its-last-pod
-smoke: true
 steps:
   - claims: {common: {requests: [{name: gpu, exactly: {deviceClassName: gpu.example.com}}]}}
   - pods:

@@ -1,5 +1,4 @@
 name: partitions
-smoke: true
 nodes: {node-1: [mig]}
 steps:
   - templates:
@@ -35,7 +34,6 @@ steps:
 ---
 # Each of the two devices has 80Gi.
 name: consumable-capacity
-smoke: true
 nodes: {node-1: [shared]}
 steps:
   - templates:
@@ -77,7 +75,6 @@ steps:
       router-: {status: {allocation: {devices: {results: [{consumedCapacity: {ingressBandwidth: 40G}}, {request: control}]}}}}
 ---
 name: admin-access-to-devices-in-use
-smoke: true
 steps:
   - pods: {trainer: {containers: [{name: main, resources: {limits: {example.com/gpu: 8}}}]}}
   - sees: {trainer: {main: 8}}

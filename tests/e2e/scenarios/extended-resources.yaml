@@ -1,11 +1,9 @@
 name: extended-resource
-smoke: true
 steps:
   - pods: {trainer: {containers: [{name: logger}, {name: main, resources: {limits: {example.com/gpu: 3}}}]}}
   - sees: {trainer: {main: 3, logger: 0}}
 ---
 name: implicit-and-explicit-name
-smoke: true
 steps:
   - pods:
       trainer:
@@ -17,7 +15,6 @@ steps:
 ---
 # Init containers reuse the devices of later ones: nine are asked for, four are allocated, and four stay free.
 name: init-containers-and-sidecar
-smoke: true
 steps:
   - pods:
       trainer:
@@ -35,7 +32,6 @@ steps:
       neighbour: {main: 4}
 ---
 name: claim-and-extended-resource
-smoke: true
 steps:
   - templates: {gpu: {requests: [{name: gpu, exactly: {deviceClassName: gpu.example.com}}]}}
   - pods:

@@ -1,5 +1,4 @@
 name: ninth-pod-gets-the-freed-device
-smoke: true
 steps:
   - pods: {worker*8: {containers: [{name: main, resources: {limits: {example.com/gpu: 1}}}]}}
   - sees: {worker*8: {main: 1}}

@@ -48,7 +48,6 @@ steps:
   - sees: {small: {main: 1}}
 ---
 name: operator-killed-while-pods-arrive
-smoke: true
 steps:
   - pods: {early*2: {containers: [{name: main, resources: {limits: {example.com/gpu: 2}}}]}}
   - kill: [operator]

@@ -1,9 +1,5 @@
-"""`python -m dra_node build` checks the machine and builds what is missing; `ready` only checks both.
+"""`python -m dra_node` checks the machine, and builds what is missing."""
 
-`ready` does not ask for the operator's image, which changes with the code and which only the in-cluster test needs.
-"""
-
-import argparse
 import sys
 
 from dra_controlplane.build import build_programs, chosen_module
@@ -13,10 +9,8 @@ from dra_node import image, machine, programs
 
 def main() -> int:
     """Returns 0 if a node can run, 77 with one line if something is missing, and 1 if a build failed."""
-    parser = argparse.ArgumentParser(prog="python -m dra_node", description=__doc__)
-    parser.add_argument("command", choices=("build", "ready"))
     try:
-        _prepare(parser.parse_args().command)
+        _prepare()
     except ControlPlaneError as error:
         programs.say(str(error))
         return machine.UNSUPPORTED if isinstance(error, programs.UnsupportedMachineError) else 1
@@ -26,16 +20,13 @@ def main() -> int:
     return 0
 
 
-def _prepare(command: str) -> None:
+def _prepare() -> None:
     machine.check()
     if chosen_module().version != programs.KUBERNETES:
         raise programs.UnsupportedMachineError(f"kubelet is {programs.KUBERNETES}: unset DRA_KUBERNETES")
-    if command == "build":
-        programs.build()
-        build_programs()
-        image.build()
-    elif missing := programs.missing():
-        raise programs.UnsupportedMachineError(f"{', '.join(missing)} not built yet: run 'make node'")
+    programs.build()
+    build_programs()
+    image.build()
 
 
 if __name__ == "__main__":

@@ -38,7 +38,6 @@ class Scenario(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     gates: tuple[str, ...] = ()
     settings: dict[str, str] = msgspec.field(default_factory=dict)
     violations: tuple[str, ...] = ()
-    smoke: bool = False
 
     def __post_init__(self) -> None:
         for number, step in enumerate(self.steps, start=1):

@@ -71,7 +71,6 @@ class Life(Data):
     queues: dict[str, dict[str, Any]] = {}
     exclusive: str = ""
     indivisible: str = ""
-    smoke: bool = False
 
 
 class _Loader(yaml.CSafeLoader):

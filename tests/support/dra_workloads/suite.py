@@ -33,13 +33,9 @@ class Suite:
         return download_sources(self._module, self._sources[name][0])
 
     def main(self, arguments: list[str]) -> int:
-        """Builds what is missing and runs pytest. The one argument `ready` only asks whether all is built."""
+        """Builds what is missing and runs pytest."""
         try:
             check_allowed()
-            if arguments == ["ready"]:
-                if missing := [name for name, program in self.programs().items() if not program.is_built]:
-                    self._say(f"{', '.join(missing)} not built yet: run 'make test-{self._name}'")
-                return 1 if missing else 0
             build_missing(list(self.programs().values()), self._say)
             # Nothing can be downloaded from within the namespace.
             for name in self._sources:

@@ -24,7 +24,6 @@ shapes:
 
 lives:
   start-to-end:
-    smoke: true
     devices: claims
     nodes: {a1: 2, a2: 2}
     steps:

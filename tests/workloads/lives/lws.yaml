@@ -14,7 +14,6 @@ shapes:
 
 lives:
   start-to-end:
-    smoke: true
     nodes: {a1: 3}
     steps:
       - {create: {serve: *staged}, running: {leader: 1, worker: 2}}

@@ -9,7 +9,6 @@ shapes:
 
 lives:
   start-to-end:
-    smoke: true
     devices: extended
     nodes: {a1: 4}
     steps:

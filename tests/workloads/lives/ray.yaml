@@ -8,7 +8,6 @@ shapes:
 
 lives:
   start-to-end:
-    smoke: true
     nodes: {a1: 2}
     steps:
       - create:
