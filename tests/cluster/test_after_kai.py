@@ -7,7 +7,7 @@ import pytest
 from dra_builders import manifests
 from dra_builders.manifests import from_claim
 from dra_builders.storage_manifests import NO_PROVISIONER, mounts, storage_class, volume_claim
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.job_sets import controller_of, definition
 from dra_cluster.kai_schemas import kai_schema
 from dra_cluster.mirror import BIND_REQUESTS, Mirror
@@ -25,7 +25,7 @@ NAMES = "dra-scheduler,kai-scheduler,default-scheduler"
 
 
 @pytest.fixture(scope="module", autouse=True)
-def operator(apart: Apart) -> Iterator[RunningOperator]:
+def operator(apart: Cluster) -> Iterator[RunningOperator]:
     running = apart.operators.add(
         "successor", roles="scheduler,binder,podgroups", account="dra-scheduler", scheduler_name=NAMES
     )
@@ -36,7 +36,7 @@ def operator(apart: Apart) -> Iterator[RunningOperator]:
 
 @pytest.mark.parametrize("release", ["0.16", "0.17"])
 def test_extended_resources_and_unbound_volumes_are_bound_under_kais_crd(
-    apart: Apart, site: World, release: str
+    apart: Cluster, site: World, release: str
 ) -> None:
     node = site.gpu_node("n", 2)
     site.gpu_class(extended=site.resource)
@@ -91,7 +91,7 @@ def until_the_group_is(site: World, reason: str) -> None:
     wait_until(has_reason, f"a group with the reason {reason}")
 
 
-def test_ray_scales_from_zero_under_the_crd_of_kai_0_14(apart: Apart, site: World) -> None:
+def test_ray_scales_from_zero_under_the_crd_of_kai_0_14(apart: Cluster, site: World) -> None:
     site.node("n")
     with kai_schema(apart.api, "PodGroup", "0.14"):
         cluster = create_ray_cluster(site, 0, "kai-scheduler")

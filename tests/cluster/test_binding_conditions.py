@@ -191,7 +191,6 @@ def test_a_binder_that_is_killed_while_it_waits_leaves_the_rest_to_the_next(
     assert [event.get("count", 1) for event in world.events("trainer", PENDING_EVENT)] == [1]
 
 
-@pytest.mark.repeats("binder/test_readiness.py::test_devices_that_are_ready_already_are_not_waited_for")
 def test_a_device_that_gets_ready_while_no_binder_is_there_is_ready(world: World, binder: RunningOperator) -> None:
     fabric(world)
     world.pod("trainer", from_template("gpu", "gpus"))
@@ -203,7 +202,6 @@ def test_a_device_that_gets_ready_while_no_binder_is_there_is_ready(world: World
     assert world.bound("trainer") == world.named("n1")
 
 
-@pytest.mark.repeats("binder/test_readiness.py::test_a_restart_gives_drivers_no_more_time")
 def test_a_restart_gives_the_driver_no_more_time(world: World, impatient: RunningOperator) -> None:
     fabric(world)
     world.pod("trainer", from_template("gpu", "gpus"))
@@ -221,7 +219,6 @@ def test_a_restart_gives_the_driver_no_more_time(world: World, impatient: Runnin
     world.remove(PODS, "trainer")
 
 
-@pytest.mark.repeats("binder/test_readiness.py::test_a_pod_that_is_deleted_meanwhile_gives_everything_back_at_once")
 def test_a_pod_that_is_deleted_while_it_waits_gives_its_devices_back(world: World) -> None:
     gpu = fabric(world)
     world.gpu_claim("named", gpu)
@@ -271,9 +268,6 @@ def test_pods_that_share_a_claim_wait_for_it_together(world: World) -> None:
     assert [world.bound(name) for name in ("first", "second")] == [world.named("n1")] * 2
 
 
-@pytest.mark.repeats(
-    "binder/test_readiness.py::test_the_last_of_a_broken_claims_pods_gives_it_back_whoever_allocated_it"
-)
 def test_a_broken_claim_that_pods_share_is_given_back_by_the_last(world: World) -> None:
     gpu = fabric(world)
     world.gpu_claim("shared", gpu)

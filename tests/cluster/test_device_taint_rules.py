@@ -4,7 +4,7 @@ import pytest
 from aiohttp import web
 
 from dra_builders.manifests import from_claim, from_template
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Exchange, Match, answer
 from dra_cluster.operators import BY_KOPF, BY_PROGRAM, LOOKING_OFTEN, RunningOperator
 from dra_cluster.proxy import Proxy
@@ -124,8 +124,7 @@ async def without_rules(exchange: Exchange) -> web.StreamResponse:
     return web.json_response(content, status=found.status)
 
 
-@pytest.mark.controlplane
-def test_a_cluster_without_rules_is_served_all_the_same(apart: Apart, site: World) -> None:
+def test_a_cluster_without_rules_is_served_all_the_same(apart: Cluster, site: World) -> None:
     # Any process that looks again what is served ends when rules are gone, so that it is to be one of the test's own.
     with apart.proxy.disturbed(Match(method="GET", path=f"{GROUP}/v1(beta2)?$"), without_rules):
         operator = apart.operator("unruled")
@@ -140,9 +139,8 @@ def test_a_cluster_without_rules_is_served_all_the_same(apart: Apart, site: Worl
     assert "Unresolved resources" not in log
 
 
-@pytest.mark.controlplane
 @pytest.mark.parametrize("command", [BY_KOPF, BY_PROGRAM], ids=["kopf run", "dra-operator"])
-def test_rules_are_read_in_the_version_that_there_is(apart: Apart, site: World, command: tuple[str, ...]) -> None:
+def test_rules_are_read_in_the_version_that_there_is(apart: Cluster, site: World, command: tuple[str, ...]) -> None:
     operator = apart.operator(f"ruled-{len(command)}", command)
     wants_one(site)
     name = taint(site, "maintenance", known_to=operator)
@@ -156,8 +154,7 @@ def test_rules_are_read_in_the_version_that_there_is(apart: Apart, site: World, 
     operator.kill()
 
 
-@pytest.mark.controlplane
-def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Apart) -> None:
+def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Cluster) -> None:
     discovery = Match(method="GET", path=f"{GROUP}/v1(beta2)?$")
     operator = apart.operator("upgraded", LOOKING_OFTEN)
     with apart.proxy.disturbed(discovery, without_rules):

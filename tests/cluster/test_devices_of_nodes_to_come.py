@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.planning import types_of
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
@@ -13,11 +13,9 @@ from dra_controlplane.client import Json
 from dra_controlplane.installation import KWOK, apply_rights
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
-pytestmark = pytest.mark.controlplane
-
 
 @pytest.fixture
-def scene(apart: Apart, site: World) -> Iterator[Scene]:
+def scene(apart: Cluster, site: World) -> Iterator[Scene]:
     """A pool without a node, and all roles at work with the gate."""
     if NODE_ALLOCATABLE not in apart.gates:
         pytest.skip("this Kubernetes does not know the gate")

@@ -3,15 +3,13 @@
 import pytest
 
 from dra_cases import cases
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.play import Play
 from dra_cluster.world import World
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
-pytestmark = pytest.mark.controlplane
 
-
-def test_the_pods_status_says_what_its_claims_take(apart: Apart, site: World) -> None:
+def test_the_pods_status_says_what_its_claims_take(apart: Cluster, site: World) -> None:
     if NODE_ALLOCATABLE not in apart.gates:
         pytest.skip("this Kubernetes does not know the gate")
     (case,) = (each for each in cases() if each.name == "devices-take-cpu-and-memory-of-their-node")

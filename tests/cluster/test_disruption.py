@@ -83,7 +83,6 @@ def test_a_node_says_that_it_may_be_consolidated_until_a_pod_comes(stage: Stage)
     stage.until_silent(node, "Consolidatable")
 
 
-@pytest.mark.repeats("scheduling/disruption/test_decisions.py::test_a_node_goes_if_its_pods_have_room_elsewhere")
 def test_a_node_goes_if_its_pods_have_room_on_another(stage: Stage) -> None:
     stage.consolidate()
     stage.scene.machine("large", stage.scene.group("gpu", 4))
@@ -137,7 +136,6 @@ def test_drifted_nodes_are_replaced_first_and_one_after_the_other_where_the_budg
     assert stage.has_devices("right", 3)
 
 
-@pytest.mark.repeats("scheduling/disruption/test_execution.py::test_a_node_stays_if_what_replaces_it_does_not_come_up")
 def test_a_node_waits_for_the_drivers_of_what_replaces_it_and_stays_if_that_is_taken_away(
     stage: Stage, whole: Whole
 ) -> None:
@@ -160,9 +158,6 @@ def test_a_node_waits_for_the_drivers_of_what_replaces_it_and_stays_if_that_is_t
     assert (stage.node_of("train"), stage.moves("train")) == (before, 0)
 
 
-@pytest.mark.repeats(
-    "scheduling/disruption/test_execution.py::test_an_expired_node_goes_whatever_its_pods_and_budgets_say"
-)
 def test_a_node_that_has_lived_long_enough_goes_whatever_budgets_say(stage: Stage) -> None:
     stage.scene.machine("large", stage.scene.group("gpu", 4))
     stage.change({"nodes": "0"}, spec={"expireAfter": "4s"})
@@ -195,7 +190,6 @@ def test_a_node_claim_that_has_expired_says_so_while_it_is_drained(stage: Stage,
         stage.change(spec={"expireAfter": "Never"})
 
 
-@pytest.mark.repeats("scheduling/disruption/test_decisions.py::test_several_nodes_become_one_that_costs_less")
 def test_nodes_become_one_cheaper_node_once_budgets_let_all_of_them_go(stage: Stage, proxy: Proxy) -> None:
     stage.consolidate({"nodes": "1"})
     stage.scene.machine("small", stage.scene.group("gpu", 1), price=3, capacity={"cpu": 6})
@@ -231,7 +225,6 @@ def test_pods_that_share_a_claim_leave_a_node_together_and_share_its_device_on_t
     assert stage.has_devices("left", 2)
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("write", "moment", "roles"),
     [

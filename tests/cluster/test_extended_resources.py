@@ -1,11 +1,10 @@
-import time
-
 from dra_builders import manifests
 from dra_builders.manifests import container
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import SPECIAL, promised_devices
 from dra_cluster.world import CLASSES, World, devices
+from dra_controlplane.waiting import clock
 
 IMPLICIT = "deviceclass.resource.kubernetes.io/{}"
 
@@ -131,7 +130,7 @@ def two_generations(world: World, scheduler: RunningOperator) -> tuple[str, str]
     attribute = f"device.attributes['{world.driver}'].model"
     older = world.gpu_class(f"{attribute} == 'A100'", stem="a100", extended=world.resource)
     # Kubernetes tells ages to the second.
-    time.sleep(1.1)
+    clock().sleep(1.1)
     newer = world.gpu_class(f"{attribute} == 'H100'", stem="h100", extended=world.resource)
     scheduler.wait_seen(world.api.get(CLASSES, newer))
     return older, newer

@@ -9,7 +9,6 @@ from dra_cluster.witness import phase_of
 from dra_cluster.world import World, consumers
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("write", WRITES)
 def test_a_pod_is_bound_once_whatever_a_write_meets(world: World, proxy: Proxy, write: str, fault: str) -> None:
@@ -20,7 +19,6 @@ def test_a_pod_is_bound_once_whatever_a_write_meets(world: World, proxy: Proxy, 
     rule.wait()
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_a_pod_is_decided_once_whatever_the_decision_meets(world: World, proxy: Proxy, fault: str) -> None:
     rule = proxy.disturb(DECISION, FAULTS[fault])
@@ -32,7 +30,6 @@ def test_a_pod_is_decided_once_whatever_the_decision_meets(world: World, proxy: 
     assert len(uids) == 1
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_no_consumer_is_lost_when_two_pods_reserve_one_claim(world: World, proxy: Proxy, fault: str) -> None:
     world.gpu_node("n1", 1)

@@ -4,15 +4,13 @@ import pytest
 
 from dra_builders import manifests
 from dra_builders.manifests import from_claim, request
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World, devices
 
-pytestmark = pytest.mark.controlplane
-
 
 @pytest.fixture
-def plain(apart: Apart) -> Iterator[RunningOperator]:
+def plain(apart: Cluster) -> Iterator[RunningOperator]:
     """An operator with the gates that Kubernetes has on."""
     operator = apart.operator("plain")
     yield operator
@@ -30,7 +28,9 @@ def pair_with_a_common_root(world: World) -> None:
     world.pod("trainer", from_claim("gpu", "pair"))
 
 
-def test_list_attributes_are_compared_once_their_gate_is_on(apart: Apart, site: World, plain: RunningOperator) -> None:
+def test_list_attributes_are_compared_once_their_gate_is_on(
+    apart: Cluster, site: World, plain: RunningOperator
+) -> None:
     pair_with_a_common_root(site)
     site.pending("trainer", f"{site.driver}/root")
 
@@ -42,7 +42,7 @@ def test_list_attributes_are_compared_once_their_gate_is_on(apart: Apart, site: 
     operator.kill()
 
 
-def test_what_needs_a_gate_that_is_off_is_refused_by_its_name(apart: Apart, site: World) -> None:
+def test_what_needs_a_gate_that_is_off_is_refused_by_its_name(apart: Cluster, site: World) -> None:
     site.gpu_node("n1", 1)
     either = {"name": "gpu", "firstAvailable": [{"name": "one", "deviceClassName": site.gpu_class()}]}
     site.create(manifests.claim("either", either))

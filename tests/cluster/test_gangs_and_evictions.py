@@ -18,17 +18,16 @@ from dra_builders import manifests
 from dra_builders.large_promises import large_promise
 from dra_cases.web_sites import site_of_objects
 from dra_cluster import admission
-from dra_cluster.apart import GROUP_GATES, Apart, group_api, set_apart
+from dra_cluster.apart import group_api
+from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Decisive, Hold, Match, answer, passing
 from dra_cluster.kai_schemas import kai_schema
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import BY_PROGRAM, READY_SECONDS, RunningOperator, run_all
 from dra_cluster.stage import BUDGETS
-from dra_cluster.witness import Witness, leftovers, phase_of
+from dra_cluster.witness import leftovers, phase_of
 from dra_cluster.world import World, consumers, devices
 from dra_controlplane.client import ApiError, Json, path_of
-from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
-from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_oracle.answers import unpacked
 from dra_scheduling.disruption.pod_budgets import PodBudgets
@@ -40,8 +39,6 @@ from dra_scheduling.wire import read_as, write
 from dra_simulator.budget_status import status_of
 from dra_simulator.eviction_history import Eviction, recent_evictions
 
-pytestmark = pytest.mark.controlplane
-
 RELEASE_0_1_0 = "7817166"
 BEST_EFFORT_ACCESS = Path(__file__).parents[2] / "manifests/overlays/best-effort-budgets/access.yaml"
 BINDING = Match(method="POST", path="/binding$")
@@ -50,31 +47,20 @@ RECORDS = "dra-scheduler.dev/v1alpha1/evictionrecords"
 DECISION = Match(method="POST", path="/bindrequests$")
 
 
-@pytest.fixture(scope="module")
-def apart() -> Iterator[Apart]:
-    gates = GROUP_GATES
-    profile = dataclasses.replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},disruption-controller")
-    flags = (f"--runtime-config={group_api()}=true",)
-    with set_apart(ControlPlane(feature_gates=gates, apiserver_flags=flags, profile=profile), gates) as ready:
-        yield ready
-
-
-@pytest.fixture(scope="module")
-def scheduler(apart: Apart) -> RunningOperator:
+@pytest.fixture
+def scheduler(apart: Cluster) -> RunningOperator:
     return apart.operators.add("scheduler", roles="scheduler", account="dra-scheduler")
 
 
-@pytest.fixture(scope="module")
-def binder(apart: Apart) -> RunningOperator:
+@pytest.fixture
+def binder(apart: Cluster) -> RunningOperator:
     """With one slot, its writes come one after the other, and every gang is larger than its concurrency."""
     return apart.operators.add("binder", roles="binder", account="dra-binder", bind_concurrency="1")
 
 
 @pytest.fixture
-def world(apart: Apart, site: World, scheduler: RunningOperator, binder: RunningOperator) -> Iterator[World]:
+def world(apart: Cluster, site: World, scheduler: RunningOperator, binder: RunningOperator) -> Iterator[World]:
     """One node with two devices, and the PriorityClass `high`."""
-    witness = Witness(apart.mirror)
-    apart.operators.begin_logs()
     run_all(scheduler, binder)
     site.gpu_node("n1", 2)
     site.gpu_claim("shared", site.gpu_class(extended=site.resource))
@@ -82,8 +68,9 @@ def world(apart: Apart, site: World, scheduler: RunningOperator, binder: Running
     scheduler.wait_seen(site.create(high))
     yield site
     apart.proxy.calm()
-    print(*(f"log of {name}\n{text}" for name, text in apart.operators.logs()))  # noqa: T201  shown after a failure
-    assert witness.violations(site.driver) == []
+    scheduler.kill()
+    binder.kill()
+    assert apart.witness.violations(site.driver) == []
 
 
 def add_gang(world: World, *claims: Json, names: str = "ab", devices: int = 1) -> None:
@@ -137,7 +124,7 @@ def assert_bound(world: World, names: str = "ab") -> None:
     assert world.bound_pods() == list(names)
 
 
-def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Apart, world: World) -> None:
+def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Cluster, world: World) -> None:
     hold = Hold()
     apart.proxy.disturb(BINDING, hold.before())
     add_gang(world, names="abc", devices=0)
@@ -160,7 +147,7 @@ def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Apart, worl
     [Match(path="/bindrequests$", body='"podName":"b"'), Match(path="/b-extended.*/status")],
     ids=["request", "claim"],
 )
-def test_no_member_is_bound_while_a_write_for_another_is_refused(apart: Apart, world: World, refused: Match) -> None:
+def test_no_member_is_bound_while_a_write_for_another_is_refused(apart: Cluster, world: World, refused: Match) -> None:
     with apart.proxy.disturbed(refused, answer(403)) as rule:
         add_gang(world)
         wait_until(lambda: rule.hits > 1, "the second attempt")
@@ -169,7 +156,7 @@ def test_no_member_is_bound_while_a_write_for_another_is_refused(apart: Apart, w
     assert_bound(world)
 
 
-def test_a_throttled_write_to_a_shared_claim_does_not_stall_the_binder(apart: Apart, world: World) -> None:
+def test_a_throttled_write_to_a_shared_claim_does_not_stall_the_binder(apart: Cluster, world: World) -> None:
     rule = apart.proxy.disturb(Match(path="/resourceclaims/shared/status"), answer(429, retry_after=1))
 
     add_gang(world, manifests.from_claim("gpu", "shared"), devices=0)
@@ -178,7 +165,7 @@ def test_a_throttled_write_to_a_shared_claim_does_not_stall_the_binder(apart: Ap
     assert rule.hits == 1
 
 
-def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Apart, world: World) -> None:
+def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Cluster, world: World) -> None:
     entry = manifests.from_template("gpu", world.gpu_template(world.gpu_class(stem="any")))
     spec = {"schedulingPolicy": {"gang": {"minCount": 3}}, "resourceClaims": [entry]}
     world.create({"apiVersion": group_api(), "kind": "PodGroup", "metadata": {"name": "workers"}, "spec": spec})
@@ -226,7 +213,7 @@ def eviction_in_the_view(world: World, name: str) -> Eviction:
 
 
 def test_a_preemptor_waits_for_slow_victims_also_after_a_restart(
-    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator, binder: RunningOperator
 ) -> None:
     evictions, metric = (
         apart.proxy.disturb(EVICTION, passing(), times=0),
@@ -269,7 +256,7 @@ def test_a_promise_is_withdrawn_with_its_node(world: World) -> None:
 
 @pytest.mark.parametrize(("allowed", "evicted"), [(0, []), (1, ["x"])])
 def test_a_budget_that_comes_after_the_decision_is_respected(
-    apart: Apart, world: World, allowed: int, evicted: list[str]
+    apart: Cluster, world: World, allowed: int, evicted: list[str]
 ) -> None:
     add_victims(world, grace=600)
     hold = Hold()
@@ -287,7 +274,7 @@ def test_a_budget_that_comes_after_the_decision_is_respected(
 
 
 def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
-    apart: Apart, world: World, scheduler: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator
 ) -> None:
     add_victims(world, grace=600)
     add_budget(world, 1)
@@ -435,7 +422,7 @@ def test_nobody_is_evicted_for_a_pod_whose_binding_is_refused(world: World) -> N
 
 
 def test_a_half_evicted_gang_is_finished_although_its_preemptor_and_all_processes_are_gone(
-    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator, binder: RunningOperator
 ) -> None:
     group = {"apiVersion": "scheduling.run.ai/v2alpha2", "kind": "PodGroup", "metadata": {"name": "low"}}
     world.create(group | {"spec": {"minMember": 2, "stalenessGracePeriod": "1h"}})
@@ -462,7 +449,7 @@ def test_a_half_evicted_gang_is_finished_although_its_preemptor_and_all_processe
 
 
 def test_a_gang_that_never_gets_ready_is_freed_and_backs_off_across_a_restart(
-    apart: Apart, world: World, scheduler: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator
 ) -> None:
     scheduler.kill()
     timed = apart.operators.add("timed", roles="scheduler", account="dra-scheduler", ready_seconds="1")
@@ -512,7 +499,7 @@ def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World
 
 
 @pytest.mark.parametrize("crd", ["ours", "KAI's"])
-def test_a_promise_with_4000_victims_is_stored_whole(apart: Apart, world: World, crd: str) -> None:
+def test_a_promise_with_4000_victims_is_stored_whole(apart: Cluster, world: World, crd: str) -> None:
     request = large_promise(4_000, world.namespace)
     with kai_schema(apart.api, "BindRequest") if crd != "ours" else nullcontext():
         stored = world.api.create(write(request))
@@ -520,7 +507,7 @@ def test_a_promise_with_4000_victims_is_stored_whole(apart: Apart, world: World,
     assert read_as(BindRequest, stored).spec.promise == request.spec.promise
 
 
-def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Apart, world: World) -> None:
+def test_a_pod_that_takes_the_name_of_a_victim_is_not_evicted(apart: Cluster, world: World) -> None:
     add_victims(world)
     hold = Hold()
     apart.proxy.disturb(EVICTION, hold.before())
@@ -575,10 +562,9 @@ class BinderWrite(Decisive):
         return super().fits(method, path, body) and bool(is_binders or b"extendedResourceClaimStatus" in body)
 
 
-@pytest.mark.repeats("binder/test_barrier.py::test_a_crash_or_a_passing_fault_at_any_write_ends_in_a_whole_gang")
 @pytest.mark.timeout(900)
 def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
-    apart: Apart, world: World, binder: RunningOperator
+    apart: Cluster, world: World, binder: RunningOperator
 ) -> None:
     add_victims(world)
     binder.kill()
@@ -607,7 +593,7 @@ def test_a_binder_that_is_killed_after_each_write_evicts_and_binds_a_gang(
 
 
 def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once(
-    apart: Apart, world: World, scheduler: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator
 ) -> None:
     add_victims(world)
     evictions = apart.proxy.disturb(EVICTION, passing(), times=0)
@@ -626,9 +612,8 @@ def test_a_scheduler_that_is_killed_after_each_write_of_a_preemption_evicts_once
     assert evictions.hits == 2
 
 
-@pytest.mark.repeats("binder/test_barrier.py::test_an_incomplete_gang_writes_no_claim_and_fails")
 def test_a_scheduler_that_is_killed_between_two_requests_binds_the_gang_later(
-    apart: Apart, world: World, scheduler: RunningOperator
+    apart: Cluster, world: World, scheduler: RunningOperator
 ) -> None:
     hold = Hold()
     apart.proxy.disturb(dataclasses.replace(DECISION, body='"podName":"b"'), hold.before())
@@ -647,7 +632,7 @@ def test_a_scheduler_that_is_killed_between_two_requests_binds_the_gang_later(
 
 
 def test_replicas_finish_each_others_evictions_and_bindings(
-    apart: Apart, world: World, scheduler: RunningOperator, binder: RunningOperator, request: pytest.FixtureRequest
+    apart: Cluster, world: World, scheduler: RunningOperator, binder: RunningOperator, request: pytest.FixtureRequest
 ) -> None:
     add_victims(world)
     scheduler.kill()
@@ -670,7 +655,7 @@ def test_replicas_finish_each_others_evictions_and_bindings(
 
 
 def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
-    apart: Apart, world: World, binder: RunningOperator, tmp_path: Path
+    apart: Cluster, world: World, binder: RunningOperator, tmp_path: Path
 ) -> None:
     try:
         unpacked(RELEASE_0_1_0, tmp_path)
@@ -697,13 +682,13 @@ def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
 
 
 @pytest.fixture
-def kai_crd(apart: Apart) -> Iterator[None]:
+def kai_crd(apart: Cluster) -> Iterator[None]:
     with kai_schema(apart.api, "BindRequest"):
         yield
 
 
 @pytest.mark.usefixtures("kai_crd")
-def test_with_kais_crd_a_gang_preempts_fails_as_a_whole_and_is_bound_again(apart: Apart, world: World) -> None:
+def test_with_kais_crd_a_gang_preempts_fails_as_a_whole_and_is_bound_again(apart: Cluster, world: World) -> None:
     add_victims(world)
     apart.proxy.disturb(BINDING, answer(403))
 

@@ -9,7 +9,8 @@ import pytest
 from dra_builders import manifests
 from dra_builders.gpu_worlds import queue
 from dra_builders.groups import member_of, pod_group
-from dra_cluster.apart import COMPOSITE_API, Apart, group_api
+from dra_cluster.apart import COMPOSITE_API, group_api
+from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Match
 from dra_cluster.job_sets import JOB_SET_API, controller_of, create_jobs, definition
 from dra_cluster.kai_schemas import kai_schema
@@ -22,22 +23,20 @@ from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
-pytestmark = pytest.mark.controlplane
-
 GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
 MINIMUM = "kai.scheduler/batch-min-member"
 PATIENCE = 90.0
 
 
 @pytest.fixture(scope="module", autouse=True)
-def operator(apart: Apart) -> Iterator[RunningOperator]:
+def operator(apart: Cluster) -> Iterator[RunningOperator]:
     running = apart.operator("gangs")
     yield running
     running.kill()
 
 
-@pytest.fixture(scope="module")
-def grouper(apart: Apart) -> Iterator[RunningOperator]:
+@pytest.fixture
+def grouper(apart: Cluster) -> Iterator[RunningOperator]:
     role = apart.operators.add("grouper", roles="podgroups", account="dra-podgroups")
     yield role
     role.kill()
@@ -188,14 +187,14 @@ def test_a_pod_follows_the_label_of_its_workflow(
 
 
 @pytest.fixture
-def kai_crds(apart: Apart) -> Iterator[None]:
+def kai_crds(apart: Cluster) -> Iterator[None]:
     with kai_schema(apart.api, "Queue"), kai_schema(apart.api, "PodGroup"):
         yield
 
 
 @pytest.mark.usefixtures("kai_crds")
 def test_with_kais_crds_device_quotas_hold_and_pruned_fields_are_not_written_again(
-    apart: Apart, site: World, grouper: RunningOperator, operator: RunningOperator
+    apart: Cluster, site: World, grouper: RunningOperator, operator: RunningOperator
 ) -> None:
     grouper.run()
     team, queues, gpu = site.named("team"), OF_CLUSTER["Queue"], site.gpu_class()

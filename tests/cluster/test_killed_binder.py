@@ -7,7 +7,6 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", WRITES)
 def test_a_bind_is_finished_by_the_next_binder(

@@ -57,7 +57,6 @@ def test_a_node_says_that_it_is_alive(kwok: Kwok) -> None:
     ],
     ids=str,
 )
-@pytest.mark.sampled(every=3)
 def test_a_fault_keeps_the_gate_shut_until_it_is_mended(
     kwok: Kwok, fault: dict[str, str], reason: str, text: str
 ) -> None:
@@ -79,7 +78,6 @@ def test_a_fault_keeps_the_gate_shut_until_it_is_mended(
     ],
     ids=str,
 )
-@pytest.mark.sampled(every=2)
 def test_a_node_claim_waits_for_a_machine_that_does_not_come(
     kwok: Kwok, fault: dict[str, str], condition: str, *, has_launched: bool
 ) -> None:

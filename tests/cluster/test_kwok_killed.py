@@ -35,7 +35,6 @@ def kill_at(hold: Hold, provider: RunningOperator) -> None:
     provider.run()
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", LAUNCH)
 def test_a_launch_is_finished_by_the_next_one(
@@ -64,7 +63,6 @@ def test_a_change_of_a_pool_is_finished_by_the_next_one(
     kwok.until_published(name, {2: [128, 2]})
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", REMOVAL)
 def test_a_removal_is_finished_by_the_next_one(

@@ -1,7 +1,5 @@
 """What people do to nodes that are on their way: they delete them, and what they are made from, and correct types."""
 
-import pytest
-
 from dra_cluster.machines import NODE_CLAIMS, TYPES
 from dra_cluster.scene import Scene
 from dra_cluster.world import NODES
@@ -83,9 +81,6 @@ def test_a_type_that_was_corrected_sends_the_pod_to_another_one(scene: Scene) ->
     assert len(scene.claims()) == 2
 
 
-@pytest.mark.repeats(
-    "scheduling/cycle/test_provision_arrival.py::test_a_pod_goes_to_its_node_once_the_foreign_taint_is_gone"
-)
 def test_a_pod_waits_for_its_node_while_somebody_has_tainted_it_instead_of_a_new_one(scene: Scene) -> None:
     scene.open_pool(faults={"never": "ready"})
     scene.machine("gpus", scene.group("gpu", 2))

@@ -2,8 +2,6 @@
 
 from datetime import UTC, datetime, timedelta
 
-import pytest
-
 from dra_builders import manifests
 from dra_cluster.faults import Match
 from dra_cluster.mirror import PODS
@@ -11,6 +9,7 @@ from dra_cluster.planning import nominated
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_controlplane.client import path_of
+from dra_controlplane.waiting import clock
 
 SETTINGS = {"gate_timeout_seconds": "6"}
 CREATE = Match(method="POST", path=r"/nodeclaims$")
@@ -18,7 +17,7 @@ CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 def end_rest(scene: Scene, kind: str) -> None:
     """Lets the time be over for which no node of a type is made."""
-    past = (datetime.now(UTC) - timedelta(seconds=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    past = (datetime.fromtimestamp(clock().time_of_day(), UTC) - timedelta(seconds=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
     scene.world.api.patch(
         path_of("dra-scheduler.dev/v1alpha1/instancetypes", kind, subresource="status"),
         {"status": {"retryAfter": past}},
@@ -34,7 +33,6 @@ def until_rest(scene: Scene, kind: str, failures: int) -> None:
     scene.world.mirror.until(failed, f"{failures} failures of {kind}")
 
 
-@pytest.mark.repeats("scheduling/nodeclaims/test_lifecycle.py::test_every_failure_in_a_row_doubles_the_pause")
 def test_a_driver_that_never_publishes_costs_one_node_for_each_rest_of_its_type(scene: Scene, proxy: Proxy) -> None:
     scene.open_pool(faults={"unpublished": "*"})
     kind = scene.machine("gpus", scene.group("gpu", 4))

@@ -2,37 +2,32 @@
 
 import json
 from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from dra_cluster.faults import Decisive, Hold, Match
+from dra_cluster.faults import Decisive, Exchange, Match, Rule
 from dra_cluster.operators import Operators
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
-from dra_controlplane.waiting import wait_until
 
 EXTENDED = "nvidia.com/gpu"
 SETTINGS = {"disruption_interval_seconds": "0.3"}
 AT_ONCE = {"consolidateAfter": "0s", "budgets": [{"nodes": "100%"}]}
+FEWEST_WRITES = 43
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 
-def kill_at(proxy: Proxy, whole: Whole, number: int, course: Callable[[], None]) -> None:
-    """Lets something take its course; all roles are killed at that write, or after fewer, and started again."""
-    hold = Hold()
-    rule = proxy.disturb(Decisive(), hold.before() if number % 2 else hold.after(), skip=number - 1)
-    # What a thread has started ends with it.
-    with ThreadPoolExecutor(1) as pool:
-        done = pool.submit(course)
-        wait_until(lambda: rule.hits or done.done(), f"write {number}")
-        if rule.hits:
-            hold.reached()
-        whole.kill()
-        hold.drop()
-        whole.run()
-        done.result()
+def kill_at(proxy: Proxy, match: Match, crash: Callable[[], None], *, skip: int = 0, is_applied: bool) -> Rule:
+    """Lets processes crash at a write, before or after the server has seen it."""
+
+    async def act(exchange: Exchange):
+        if is_applied:
+            await exchange.forward()
+        crash()
+        return exchange.reset()
+
+    return proxy.disturb(match, act, skip=skip)
 
 
 def live(scene: Scene) -> None:
@@ -53,19 +48,20 @@ def live_and_end(scene: Scene) -> None:
 
 
 # About sixty writes are all that there are.
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("number", [1, 8, 15, 22, 29, 36, 43, 50, 57])
 def test_a_life_that_is_cut_is_gone_on_with(scene: Scene, proxy: Proxy, whole: Whole, number: int) -> None:
     scene.open_pool()
     scene.machine("gpus", scene.group("gpu", 8))
     scene.world.gpu_class(stem="extended", extended=EXTENDED)
     before = len(proxy.writes(CREATE))
-    kill_at(proxy, whole, number, lambda: live_and_end(scene))
+    rule = kill_at(proxy, Decisive(), whole.restart, skip=number - 1, is_applied=number % 2 == 0)
 
+    live_and_end(scene)
+
+    assert rule.hits or number > FEWEST_WRITES
     assert len(made(proxy, before)) == 2
 
 
-@pytest.mark.repeats("soak/test_fixed_seeds.py::test_the_invariants_hold_in_seeds_in_which_things_happen")
 def test_a_replica_that_takes_over_goes_on_until_nodes_that_nobody_needs_are_gone(
     scene: Scene, proxy: Proxy, whole: Whole, operators: Operators
 ) -> None:
@@ -79,14 +75,9 @@ def test_a_replica_that_takes_over_goes_on_until_nodes_that_nobody_needs_are_gon
     try:
         first.run()
         second.run()
-        hold = Hold()
-        proxy.disturb(CREATE, hold.after())
-        with ThreadPoolExecutor(1) as pool:
-            done = pool.submit(live, scene)
-            hold.reached()
-            first.kill()
-            hold.drop()
-            done.result()
+        kill_at(proxy, CREATE, first.kill, is_applied=True)
+        live(scene)
+        assert not first["scheduler"].is_running
         scene.until_nothing_remains()
     finally:
         first.kill()

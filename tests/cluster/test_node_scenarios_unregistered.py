@@ -2,12 +2,11 @@
 
 from datetime import UTC, datetime, timedelta
 
-import pytest
-
 from dra_cluster.faults import Match
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_controlplane.client import path_of
+from dra_controlplane.waiting import clock
 
 SETTINGS = {"registration_timeout_seconds": "2"}
 CREATE = Match(method="POST", path=r"/nodeclaims$")
@@ -24,16 +23,15 @@ def until_failed(scene: Scene, kind: str, count: int) -> None:
 
 def rest_until(scene: Scene, kind: str, seconds: float) -> None:
     """Lets a type rest for so long from now on."""
-    end = (datetime.now(UTC) + timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    end = (datetime.fromtimestamp(clock().time_of_day(), UTC) + timedelta(seconds=seconds)).strftime(
+        "%Y-%m-%dT%H:%M:%SZ"
+    )
     scene.world.api.patch(
         path_of("dra-scheduler.dev/v1alpha1/instancetypes", kind, subresource="status"),
         {"status": {"registrationRetryAfter": end}},
     )
 
 
-@pytest.mark.repeats(
-    "scheduling/nodeclaims/test_lifecycle.py::test_every_machine_in_a_row_that_never_registers_doubles_the_pause"
-)
 def test_a_machine_that_never_registers_costs_one_for_each_rest_of_its_type_while_others_are_tried(
     scene: Scene, proxy: Proxy
 ) -> None:

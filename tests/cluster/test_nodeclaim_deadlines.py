@@ -44,7 +44,6 @@ def test_a_driver_that_never_publishes_costs_its_node_and_gives_the_type_a_rest(
     assert not machines.is_open(name)
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", FAILURE_WRITES)
 def test_a_failure_is_counted_once_whenever_the_process_is_killed(

@@ -82,7 +82,6 @@ def test_a_node_opens_step_by_step_in_the_order_of_the_checks(machines: Machines
     assert machines.is_open(name)
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", WRITES)
 def test_a_life_goes_on_where_a_killed_process_left_it(
@@ -116,7 +115,6 @@ def test_a_life_goes_on_where_a_killed_process_left_it(
     assert machines.world.mirror.until(lambda: not machines.world.find_pod("worker"), "the pod to be gone")
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "fault",
     [answer(409), answer(500), answer(429, retry_after=1), answer_after_applying(500), reset(), reset_after_applying()],

@@ -56,7 +56,6 @@ def recorded(
     operator.kill()
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(("status", "result"), [(429, "Throttled"), (500, "Lost")])
 def test_a_decision_that_cannot_be_written_for_some_time(
     world: World, proxy: Proxy, recorded: Recorded, status: int, result: str

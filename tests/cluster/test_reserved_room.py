@@ -1,13 +1,9 @@
 """A reservation, a restart and a backfill on the real server."""
 
-import pytest
-
 from dra_builders.manifests import from_template
 from dra_cluster.mirror import PODS
 from dra_cluster.world import OF_CLUSTER
 from dra_controlplane.waiting import wait_until
-
-pytestmark = pytest.mark.controlplane
 
 
 def reserved_for(world):

@@ -28,7 +28,6 @@ def test_a_decision_outlives_the_scheduler_that_made_it(
     assert world.request("second") == {}
 
 
-@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("moment", ["before", "after"])
 def test_a_scheduler_that_is_killed_while_it_writes_decides_once(
     world: World, proxy: Proxy, scheduler: RunningOperator, moment: str

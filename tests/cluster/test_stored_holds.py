@@ -9,12 +9,10 @@ from dra_cluster.world import OF_CLUSTER
 from dra_controlplane.client import path_of
 from dra_controlplane.waiting import wait_until
 
-pytestmark = pytest.mark.controlplane
-
 RUNNING = {"name": "main", "image": "x", "imageID": "", "ready": True, "restartCount": 0, "state": {"running": {}}}
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def operator(apart):
     lasting = {"cooldown_seconds": "600", "replacement_seconds": "600"}
     running = apart.operators.add("holds", roles="scheduler,binder,podgroups", account="dra-scheduler", **lasting)

@@ -22,7 +22,6 @@ def is_free(world: World) -> bool:
     )
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("step", STEPS)
 def test_nothing_is_left_of_the_bind_of_a_pod_that_vanished(world: World, proxy: Proxy, step: str) -> None:
     hold = Hold()

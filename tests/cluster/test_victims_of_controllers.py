@@ -7,7 +7,7 @@ import pytest
 
 from dra_builders import gpu_worlds, manifests
 from dra_builders.shorthand import merged
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Hold, Match, passing
 from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
@@ -17,14 +17,12 @@ from dra_controlplane.client import path_of
 from dra_scheduling.cycle.replay import replay
 from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
-pytestmark = pytest.mark.controlplane
-
 EVICTION = Match(method="POST", path="/eviction$")
 KINDS = ("ReplicaSet", "StatefulSet")
 
 
-@pytest.fixture(scope="module")
-def operator(apart: Apart) -> Iterator[RunningOperator]:
+@pytest.fixture
+def operator(apart: Cluster) -> Iterator[RunningOperator]:
     running = apart.operators.add("controllers", roles="scheduler,binder,podgroups", account="dra-scheduler")
     running.run()
     yield running
@@ -32,7 +30,7 @@ def operator(apart: Apart) -> Iterator[RunningOperator]:
 
 
 @pytest.fixture
-def world(apart: Apart, site: World, operator: RunningOperator) -> Iterator[World]:
+def world(apart: Cluster, site: World, operator: RunningOperator) -> Iterator[World]:
     """One node with three devices, and the PriorityClass `high`."""
     witness = Witness(apart.mirror)
     site.gpu_node("n1", 3)
@@ -67,7 +65,7 @@ def wait_pending(world: World, pods: int, text: str) -> None:
 
 @pytest.mark.parametrize(("victim", "preemptor"), [KINDS, KINDS[::-1]])
 def test_victims_of_a_gang_are_evicted_once_and_come_back(
-    apart: Apart, world: World, victim: str, preemptor: str
+    apart: Cluster, world: World, victim: str, preemptor: str
 ) -> None:
     evictions = apart.proxy.disturb(EVICTION, passing(), times=0)
     add_workload(world, victim, "v", 3, 1)
@@ -83,7 +81,7 @@ def test_victims_of_a_gang_are_evicted_once_and_come_back(
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_an_evicted_gang_comes_back_only_as_a_whole(apart: Apart, world: World, kind: str) -> None:
+def test_an_evicted_gang_comes_back_only_as_a_whole(apart: Cluster, world: World, kind: str) -> None:
     add_workload(world, kind, "v", 3, 3)
     wait_bound(world, "vvv")
     world.gpu_node("spare", 1)

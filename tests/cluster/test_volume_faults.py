@@ -74,7 +74,6 @@ def create_pod(world: World) -> None:
     world.pod(POD, from_claim("gpu", "gpu"), volumes=mounts("cache", "data"))
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("fault", DISTURBANCES)
 @pytest.mark.parametrize("write", BIND)
 @pytest.mark.usefixtures("node")
@@ -93,7 +92,6 @@ def test_the_first_decision_is_carried_out(
     assert consumers(world.claim("gpu")) == [POD]
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("fault", DISTURBANCES)
 @pytest.mark.parametrize("write", UNDO)
 @pytest.mark.usefixtures("node")

@@ -108,7 +108,6 @@ def test_of_two_node_claims_that_the_same_pods_wait_for_the_later_one_goes(plann
     assert planning.waits("a") == name
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", ["create", "tell"])
 def test_a_scheduler_that_is_killed_while_it_orders_orders_once(

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import pytest
 
 from dra_cases import Case, cases
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.fixtures import wait_until_free
 from dra_cluster.operators import RunningOperator
 from dra_cluster.play import Play
@@ -28,7 +28,6 @@ def empty(world: World, scheduler: RunningOperator) -> Iterator[World]:
     world.leave()
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("case", ONCE, ids=[case.name for case in ONCE])
 def test_a_case_comes_true_on_an_api_server(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
@@ -39,7 +38,6 @@ def test_a_case_comes_true_on_an_api_server(
     assert play.pods_come() == []
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("case", TWICE, ids=[case.name for case in TWICE])
 def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
@@ -47,10 +45,8 @@ def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     comes_true_twice(empty, case, scheduler, binder)
 
 
-@pytest.mark.sampled(every=3)
-@pytest.mark.controlplane
 @pytest.mark.parametrize("case", SWITCHED, ids=[case.name for case in SWITCHED])
-def test_a_case_with_gates_of_its_own_comes_true_where_they_are_on(apart: Apart, site: World, case: Case) -> None:
+def test_a_case_with_gates_of_its_own_comes_true_where_they_are_on(apart: Cluster, site: World, case: Case) -> None:
     if not case.expectation.feature_gates.keys() <= apart.gates.keys():
         pytest.skip("this Kubernetes does not know the gate")
     operator = apart.operator("switched", feature_gates=case.switches)

@@ -222,6 +222,10 @@ class MemoryServer:
         elif method == "POST" and subresource == "eviction":
             options = body.get("deleteOptions") or {}
             self._pods.evict(key, options, is_dry=is_dry or bool(options.get("dryRun")))
+        elif method == "DELETE" and not key[1]:
+            for one in listed(self.store, kind, selection(kind, key[0], query), query, JSON)["items"]:
+                self._delete(kind, key_of(one), body or query)
+            return 200, success(200)
         elif bool(key[1]) == (method == "POST"):
             raise StatusError(405, "MethodNotAllowed", "the server does not allow this method on the resource")
         elif method == "POST":

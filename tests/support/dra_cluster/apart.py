@@ -1,18 +1,15 @@
 """A control plane with every gate and API on that tests here need, apart from the one that other tests share."""
 
-import uuid
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import replace
 
 import pytest
 
-from dra_cluster.mirror import Mirror
-from dra_cluster.operators import PRELOADED, Operators, RunningOperator
-from dra_cluster.proxy import Proxy
+from dra_cluster.cluster import Cluster, real_cluster
 from dra_cluster.world import World
 from dra_controlplane.build import chosen_module
-from dra_controlplane.client import ApiClient
+from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.installation import DEVELOPMENT, install
 from dra_controlplane.server import ControlPlane
@@ -38,37 +35,16 @@ def group_api() -> str:
     return f"scheduling.k8s.io/{'v1alpha2' if chosen_module().version.startswith('v1.36.') else 'v1beta1'}"
 
 
-@dataclass(frozen=True, kw_only=True)
-class Apart:
-    """The control plane by what tests do with it."""
-
-    api: ApiClient
-    mirror: Mirror
-    proxy: Proxy
-    operators: Operators
-    gates: Mapping[str, bool]
-
-    def operator(self, name: str, command: Sequence[str] = PRELOADED, **settings: str) -> RunningOperator:
-        """Starts one process with both roles, and waits until it is ready."""
-        operator = self.operators.add(
-            name, roles="scheduler,binder", account="dra-scheduler", command=command, **settings
-        )
-        operator.run()
-        return operator
+Apart = Cluster
 
 
 @contextmanager
-def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Apart]:
+def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Cluster]:
     """Starts the control plane, which has these gates, and installs CRDs and rights."""
     with plane:
-        api = plane.client()
-        install(api, DEVELOPMENT)
-        with (
-            Mirror(api) as mirror,
-            Proxy(plane.url, plane.ca, plane.folder / "network") as proxy,
-            Operators(plane, proxy) as operators,
-        ):
-            yield Apart(api=api, mirror=mirror, proxy=proxy, operators=operators, gates=gates)
+        install(plane.client(), DEVELOPMENT)
+        with real_cluster(plane, gates) as cluster:
+            yield cluster
 
 
 @pytest.fixture(scope="session")
@@ -78,7 +54,8 @@ def apart() -> Iterator[Apart]:
         composite = {} if gates is GATES else {"CompositePodGroup": True}
         apis = (group_api(), COMPOSITE_API) if composite else (group_api(),)
         flags = (*FLAGS, *(f"--runtime-config={one}=true" for one in apis))
-        plane = ControlPlane(feature_gates=gates | GROUP_GATES | composite, apiserver_flags=flags)
+        profile = replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},disruption-controller")
+        plane = ControlPlane(feature_gates=gates | GROUP_GATES | composite, apiserver_flags=flags, profile=profile)
     except ControlPlaneError as error:
         pytest.fail(str(error), pytrace=False)
     with set_apart(plane, gates) as ready:
@@ -86,11 +63,11 @@ def apart() -> Iterator[Apart]:
 
 
 @pytest.fixture
-def site(apart: Apart) -> Iterator[World]:
+def site(apart: Cluster) -> Iterator[World]:
     """A namespace of the test's own there, and what it needs besides."""
-    world = World(apart.api, apart.mirror, f"test-{uuid.uuid4().hex[:8]}")
-    apart.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": world.namespace}})
-    yield world
-    world.leave()
-    apart.api.delete("v1/namespaces", world.namespace)
+    with apart.namespace() as namespace:
+        world = World(apart.api, apart.mirror, namespace)
+        yield world
+        apart.proxy.calm()
+        world.leave()
     apart.mirror.forget(world.namespace)

@@ -2,16 +2,16 @@
 
 import asyncio
 import re
-import threading
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Protocol
 
 from aiohttp import web
 
-from dra_controlplane.waiting import PATIENCE
+from dra_controlplane.waiting import PATIENCE, wait_until
 
 HOLD_SECONDS = 120.0
+LOOK_SECONDS = 0.02
 BESIDES = frozenset({"events", "leases", "selfsubjectaccessreviews"})
 REASONS = {401: "Unauthorized", 409: "Conflict", 410: "Expired", 429: "TooManyRequests", 500: "InternalError"}
 
@@ -70,7 +70,6 @@ class Rule:
     times: int = 1
     seen: int = 0
     hits: int = 0
-    _hit: threading.Event = field(default_factory=threading.Event)
 
     def takes(self, method: str, path: str, body: bytes) -> bool:
         """Whether this request is one to be hit; counts it."""
@@ -80,7 +79,6 @@ class Rule:
         if self.seen <= self.skip:
             return False
         self.hits += 1
-        self._hit.set()
         return True
 
     def wait(self, seconds: float = PATIENCE) -> None:
@@ -89,8 +87,7 @@ class Rule:
         Raises:
             TimeoutError: nothing was hit in time.
         """
-        if not self._hit.wait(seconds):
-            raise TimeoutError(f"no request matched {self.match} within {seconds:g} s")
+        wait_until(lambda: self.hits, f"a request that matches {self.match}", seconds=seconds)
 
 
 def answer(code: int, *, retry_after: int = 0) -> Action:
@@ -164,9 +161,7 @@ class Hold:
     """Stops a request before or after the server has seen it, until the test decides what becomes of it."""
 
     def __init__(self) -> None:
-        self._reached = threading.Event()
-        self._decided = threading.Event()
-        self._is_dropped = False
+        self._is_reached = self._is_decided = self._is_dropped = False
 
     def before(self) -> Action:
         """Stops it on the way there; a dropped one never arrives."""
@@ -193,21 +188,24 @@ class Hold:
         Raises:
             TimeoutError: none came in time.
         """
-        if not self._reached.wait(seconds):
-            raise TimeoutError(f"no request to hold came within {seconds:g} s")
+        wait_until(lambda: self._is_reached, "a request to hold", seconds=seconds)
 
     def release(self) -> None:
         """Lets the request go on."""
-        self._decided.set()
+        self._is_decided = True
 
     def drop(self) -> None:
         """Breaks its connection."""
         self._is_dropped = True
-        self._decided.set()
+        self._is_decided = True
 
     async def _wait(self) -> None:
-        self._reached.set()
-        await asyncio.to_thread(self._decided.wait, HOLD_SECONDS)
+        self._is_reached = True
+        # The test may be on another thread.
+        for _ in range(int(HOLD_SECONDS / LOOK_SECONDS)):
+            if self._is_decided:
+                return
+            await asyncio.sleep(LOOK_SECONDS)
 
 
 def refusal(code: int, *, retry_after: int = 0) -> web.Response:

@@ -5,6 +5,7 @@ from collections.abc import Generator, Iterator
 
 import pytest
 
+from dra_cluster.cluster import Cluster, real_cluster
 from dra_cluster.kwok import Kwok
 from dra_cluster.machines import Machines
 from dra_cluster.mirror import Mirror
@@ -44,50 +45,60 @@ def strangers(api: ApiClient) -> None:
 
 
 @pytest.fixture(scope="session")
-def mirror(installed: None, strangers: None, api: ApiClient) -> Iterator[Mirror]:
-    with Mirror(api) as mirror:
-        yield mirror
+def shared_cluster(control_plane: ControlPlane, api: ApiClient, installed: None, strangers: None) -> Iterator[Cluster]:
+    apply_rights(api, KWOK)
+    with real_cluster(control_plane, {}) as cluster:
+        yield cluster
 
 
-@pytest.fixture(scope="session")
-def witness(mirror: Mirror) -> Witness:
-    return Witness(mirror)
+@pytest.fixture
+def cluster(shared_cluster: Cluster) -> Cluster:
+    """What the fixtures below are made of. The conftest.py of tests/cluster puts it on the virtual clock."""
+    return shared_cluster
 
 
-@pytest.fixture(scope="session")
-def proxy(control_plane: ControlPlane) -> Iterator[Proxy]:
-    with Proxy(control_plane.url, control_plane.ca, control_plane.folder / "proxy") as proxy:
-        yield proxy
+@pytest.fixture
+def mirror(cluster: Cluster) -> Mirror:
+    return cluster.mirror
 
 
-@pytest.fixture(scope="session")
-def operators(control_plane: ControlPlane, proxy: Proxy, installed: None) -> Iterator[Operators]:
-    with Operators(control_plane, proxy) as operators:
-        yield operators
+@pytest.fixture
+def witness(cluster: Cluster) -> Witness:
+    return cluster.witness
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
+def proxy(cluster: Cluster) -> Proxy:
+    return cluster.proxy
+
+
+@pytest.fixture
+def operators(cluster: Cluster) -> Operators:
+    return cluster.operators
+
+
+@pytest.fixture
 def scheduler(operators: Operators) -> RunningOperator:
     """The role `scheduler` in a process of its own; started again for the next test if a test ends it."""
-    return operators.add("scheduler", roles="scheduler", account="dra-scheduler")
+    return operators.of_role("scheduler")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
 def binder(operators: Operators) -> RunningOperator:
-    """The role `binder` in a process of its own; started again for the next test if a test ends it."""
-    return operators.add("binder", roles="binder", account="dra-binder")
+    """The role `binder`, likewise."""
+    return operators.of_role("binder")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
 def nodeclaims(operators: Operators) -> RunningOperator:
-    """The role `nodeclaims` in a process of its own; started again for the next test if a test ends it."""
-    return operators.add("nodeclaims", roles="nodeclaims", account="dra-nodeclaims")
+    """The role `nodeclaims`, likewise."""
+    return operators.of_role("nodeclaims")
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture
 def podgroups(operators: Operators) -> RunningOperator:
     """The role `podgroups` in a process of its own, which a test has to start."""
-    return operators.add("podgroups", roles="podgroups", account="dra-podgroups")
+    return operators.of_role("podgroups")
 
 
 @pytest.fixture
@@ -99,11 +110,10 @@ def machines(ground: World, nodeclaims: RunningOperator) -> Iterator[Machines]:
     machines.leave()
 
 
-@pytest.fixture(scope="session")
-def provider(installed: None, api: ApiClient, operators: Operators) -> RunningOperator:
+@pytest.fixture
+def provider(operators: Operators) -> RunningOperator:
     """The role `kwok` in a process of its own. It would make up machines for any test, so it is not to outlive one."""
-    apply_rights(api, KWOK)
-    return operators.add("kwok", roles="kwok", account="dra-kwok")
+    return operators.of_role("kwok")
 
 
 @pytest.fixture
@@ -119,12 +129,9 @@ def kwok(machines: Machines, proxy: Proxy, provider: RunningOperator) -> Iterato
 
 
 @pytest.fixture
-def ground(
-    api: ApiClient, mirror: Mirror, witness: Witness, namespace: str, proxy: Proxy, operators: Operators
-) -> Iterator[World]:
+def ground(cluster: Cluster, mirror: Mirror, witness: Witness, namespace: str, proxy: Proxy) -> Iterator[World]:
     """A part of the cluster, with nobody at work yet; no device may be in two claims there."""
-    operators.begin_logs()
-    world = World(api, mirror, namespace)
+    world = World(cluster.api, mirror, namespace)
     yield world
     try:
         shared = witness.shared_now if world.is_contested else witness.violations
@@ -191,11 +198,15 @@ def wait_for_rest(world: World, scheduler: RunningOperator, binder: RunningOpera
         pytest.fail(f"not at rest: {unrest()}")
 
 
+def pytest_runtest_setup() -> None:
+    for operators in Operators.OPEN:
+        operators.begin_logs()
+
+
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """Shows what the operators said during a test that failed."""
+def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Shows what the operators said during a test that failed, and where their threads are."""
     report = yield
-    operators = getattr(item, "funcargs", {}).get("operators")
-    if report.failed and operators is not None:
-        report.sections.extend((f"log of {name}", text) for name, text in operators.logs())
+    if report.failed:
+        report.sections.extend(section for operators in Operators.OPEN for section in operators.logs())
     return report

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dra_builders import manifests
 from dra_cluster.world import NODES, World
 from dra_controlplane.client import ApiError, Json, path_of
+from dra_controlplane.waiting import clock
 
 POOLS = "karpenter.sh/v1/nodepools"
 NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"
@@ -160,4 +161,4 @@ def _reference(group: str) -> Json:
 
 
 def _now() -> str:
-    return dt.datetime.now(dt.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return dt.datetime.fromtimestamp(clock().time_of_day(), dt.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")

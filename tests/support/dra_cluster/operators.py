@@ -2,14 +2,14 @@
 
 import http.client
 import os
+import resource
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
-from typing import Self
+from typing import ClassVar, Self
 
 import yaml
 
@@ -21,7 +21,7 @@ from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.kubeconfig import write_for_token
 from dra_controlplane.process import guarded
 from dra_controlplane.server import ControlPlane
-from dra_controlplane.waiting import wait_until
+from dra_controlplane.waiting import clock, wait_until
 from dra_scheduling.model.kinds import REGISTRY
 
 BY_PROGRAM = (sys.executable, "-m", "dra_operator")
@@ -61,7 +61,6 @@ class RunningOperator:
         self.log = folder / f"{name}.log"
         self.kubeconfig = kubeconfig
         self._command = tuple(command)
-        self._port = free_port()
         self._settings = dict(settings)
         self._process: subprocess.Popen[bytes] | ForkedProcess | None = None
 
@@ -88,6 +87,7 @@ class RunningOperator:
             "DRA_LOG_FORMAT": "json",
             "DRA_LOG_LEVEL": "debug",
             "DRA_IDENTITY": self.name,
+            "PYTHONFAULTHANDLER": "1",
             **self._settings,
         }
         with self.log.open("ab") as log:
@@ -135,9 +135,9 @@ class RunningOperator:
     def terminate(self) -> tuple[int, float]:
         """Asks the process to end; its exit code and how many seconds it took."""
         process = self._running()
-        started = time.monotonic()
+        started = clock().monotonic()
         process.send_signal(signal.SIGTERM)
-        return process.wait(timeout=60), time.monotonic() - started
+        return process.wait(timeout=60), clock().monotonic() - started
 
     def wait_end(self) -> int:
         """Waits until the process ends by itself; its exit code."""
@@ -191,6 +191,24 @@ class RunningOperator:
             log.seek(max(since, self.log_size() - most))
             return log.read().decode(errors="replace")
 
+    def stacks(self) -> str:
+        """The stacks of all threads; empty if the process does not run. Asking ends it, so it is started again."""
+        if not self.is_running:
+            return ""
+        if sys.platform == "linux":
+            resource.prlimit(self.pid, resource.RLIMIT_CORE, (0, 0))
+        before = self.log_size()
+        self._running().send_signal(signal.SIGABRT)
+        self.resume()
+        self.wait_end()
+        stacks = self.log_tail(since=before, most=REPORTED_BYTES)
+        self.start()
+        return stacks
+
+    @cached_property
+    def _port(self) -> int:
+        return free_port()
+
     def _has_seen(self, one: Json) -> bool:
         watched = {
             (kind.group, kind.name): kind.plural + kind.qualifier
@@ -213,16 +231,22 @@ class RunningOperator:
 class Operators:
     """All the processes of a session, so that none outlives it and every log can be shown."""
 
+    OPEN: ClassVar[list["Operators"]] = []
+    """Those of every cluster of this process."""
+
     def __init__(self, plane: ControlPlane, proxy: Proxy) -> None:
         self._plane = plane
         self._proxy = proxy
         self._operators: dict[str, RunningOperator] = {}
+        self._of_roles: dict[str, RunningOperator] = {}
         self._begun: dict[str, int] = {}
 
     def __enter__(self) -> Self:
+        self.OPEN.append(self)
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.OPEN.remove(self)
         for operator in self._operators.values():
             operator.kill()
 
@@ -232,26 +256,36 @@ class Operators:
         """A replica that is not started yet, with the rights of a service account; settings without their prefix."""
         # Tests reuse the names of devices, and say which one it is that a pod gets.
         given = {"DRA_ROLES": roles, "DRA_LEADER_ELECT": "false", "DRA_COOLDOWN_SECONDS": "0"}
-        operator = RunningOperator(
-            name,
-            kubeconfig=_login(self._plane, self._proxy, account),
-            folder=self._plane.folder,
-            settings=given | {f"DRA_{key.upper()}": value for key, value in settings.items()},
-            command=command,
-        )
-        self._operators[name] = operator
+        given |= {f"DRA_{key.upper()}": value for key, value in settings.items()}
+        operator = self._operators[name] = self._new(name, account, given, command)
         return operator
+
+    def of_role(self, role: str) -> RunningOperator:
+        """The one replica that tests share for a role, with its usual settings and its shipped account."""
+        if role not in self._of_roles:
+            self._of_roles[role] = self.add(role, roles=role, account=f"dra-{role}")
+        return self._of_roles[role]
+
+    def kill_roles(self) -> None:
+        """Ends the replicas that tests share."""
+        for operator in self._of_roles.values():
+            operator.kill()
 
     def begin_logs(self) -> None:
         """Lets :meth:`logs` begin here."""
         self._begun = {name: operator.log_size() for name, operator in self._operators.items()}
 
     def logs(self) -> Iterator[tuple[str, str]]:
-        """Name and log of every replica that said anything."""
+        """Title and text of what each replica has said, and of the stacks of those that run."""
         for name, operator in self._operators.items():
-            text = operator.log_tail(since=self._begun.get(name, 0), most=REPORTED_BYTES)
-            if text:
-                yield name, text
+            if text := operator.log_tail(since=self._begun.get(name, 0), most=REPORTED_BYTES):
+                yield f"log of {name}", text
+            if text := operator.stacks():
+                yield f"stacks of {name}", text
+
+    def _new(self, name: str, account: str, settings: Mapping[str, str], command: Sequence[str]) -> RunningOperator:
+        login = _login(self._plane, self._proxy, account)
+        return RunningOperator(name, kubeconfig=login, folder=self._plane.folder, settings=settings, command=command)
 
 
 def run_all(*operators: RunningOperator) -> None:

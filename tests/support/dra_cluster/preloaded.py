@@ -4,6 +4,7 @@ As a program, this is that process. It reads one line of JSON for each question,
 """
 
 import atexit
+import faulthandler
 import functools
 import gc
 import importlib
@@ -106,6 +107,7 @@ def _serve() -> None:
 
 if __name__ == "__main__":
     gc.disable()
+    faulthandler.enable()
     main = importlib.import_module("dra_operator.__main__").main
     importlib.import_module("dra_operator.program")
     gc.freeze()

@@ -5,9 +5,7 @@ import json
 import ssl
 import threading
 import time
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
-from dataclasses import dataclass
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Self
 
@@ -15,7 +13,7 @@ import aiohttp
 from aiohttp import web
 from yarl import URL
 
-from dra_cluster.faults import Action, Match, Rule, reset
+from dra_cluster.disturbances import Disturbances, Recorded
 from dra_controlplane.certificates import Authority
 
 START_SECONDS = 60.0
@@ -24,17 +22,6 @@ LOOK_SECONDS = 2.0
 BACKLOG = 1024
 DROPPED = frozenset({"connection", "transfer-encoding", "content-length", "keep-alive", "host", "date"})
 GONE = {"type": "ERROR", "object": {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 410}}
-
-
-@dataclass(frozen=True, kw_only=True)
-class Recorded:
-    """A write that came by; `status` is what the client was told, 0 if nothing."""
-
-    moment: float
-    method: str
-    path: str
-    body: bytes
-    status: int
 
 
 class Stream:
@@ -58,10 +45,11 @@ class Stream:
         await asyncio.wait(awaited, timeout=LOOK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
 
 
-class Proxy:
+class Proxy(Disturbances):
     """Runs in a thread of its own, from entering to leaving."""
 
     def __init__(self, upstream: str, ca: Path, folder: Path) -> None:
+        super().__init__()
         authority = Authority(folder)
         certificate, key = authority.server("proxy")
         self.ca = authority.certificate
@@ -69,8 +57,6 @@ class Proxy:
         self._trust = ssl.create_default_context(cafile=str(ca))
         self._identity = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         self._identity.load_cert_chain(certificate, key)
-        self._rules: list[Rule] = []
-        self._writes: list[Recorded] = []
         self._streams: set[Stream] = set()
         self._port = 0
         self._started = threading.Event()
@@ -94,53 +80,17 @@ class Proxy:
         """Where it answers."""
         return f"https://127.0.0.1:{self._port}"
 
-    def disturb(self, match: Match, action: Action, *, skip: int = 0, times: int = 1) -> Rule:
-        """Adds a rule; rules added earlier come first."""
-        rule = Rule(match=match, action=action, skip=skip, times=times)
-        self._rules.append(rule)
-        return rule
-
-    def calm(self) -> None:
-        """Removes every rule."""
-        self._rules.clear()
-
-    @contextmanager
-    def disturbed(self, match: Match, action: Action) -> Iterator[Rule]:
-        """A rule for every matching request, for as long as the block lasts."""
-        rule = self.disturb(match, action, times=0)
-        try:
-            yield rule
-        finally:
-            self._rules.remove(rule)
-
-    def writes(self, match: Match | None = None) -> list[Recorded]:
-        """The writes that came by, oldest first."""
-        wanted = match or Match()
-        return [one for one in list(self._writes) if wanted.fits(one.method, one.path, one.body)]
-
     def freeze_watches(self, path: str = "") -> int:
-        """Leaves watches open and silent, as a firewall that forgot them would; returns how many. New ones work."""
         chosen = self._watches(path)
         for stream in chosen:
             stream.is_frozen = True
         return len(chosen)
 
     def end_watches(self, path: str = "") -> int:
-        """Tells watches that their version is too old and ends them; returns how many."""
         chosen = self._watches(path)
         for stream in chosen:
             stream.end()
         return len(chosen)
-
-    @contextmanager
-    def silenced(self, path: str) -> Iterator[None]:
-        """Nobody hears of a kind for as long as the block lasts, by a watch or a list; then all watches begin anew."""
-        with self.disturbed(Match(method="GET", path=rf"{path}\?(limit|.*watch=)"), reset()):
-            self.freeze_watches(path)
-            try:
-                yield
-            finally:
-                self.end_watches(path)
 
     def _watches(self, path: str) -> list[Stream]:
         return [stream for stream in list(self._streams) if path in stream.path]
@@ -164,7 +114,7 @@ class Proxy:
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         path = str(request.rel_url)
         exchange = _Passage(self._session, self._upstream, request, await request.read())
-        rule = next((one for one in self._rules if one.takes(request.method, path, exchange.body)), None)
+        rule = self.rule_for(request.method, path, exchange.body)
         if rule is None and request.method == "GET" and "watch" in request.rel_url.query:
             return await self._stream(exchange, path)
         response: web.StreamResponse | None = None
@@ -179,7 +129,7 @@ class Proxy:
         recorded = Recorded(
             moment=time.monotonic(), method=exchange.request.method, path=path, body=exchange.body, status=status
         )
-        self._writes.append(recorded)
+        self.record(recorded)
 
     async def _stream(self, exchange: "_Passage", path: str) -> web.StreamResponse:
         stream = Stream(path)

@@ -3,11 +3,12 @@
 import pytest
 
 from dra_builders import manifests
+from dra_cluster.disturbances import Recorded
 from dra_cluster.faults import Match
 from dra_cluster.machines import POOLS
 from dra_cluster.mirror import PODS
 from dra_cluster.operators import RunningOperator
-from dra_cluster.proxy import Proxy, Recorded
+from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_cluster.world import NODES
 from dra_controlplane.client import Json, path_of

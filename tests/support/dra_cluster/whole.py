@@ -30,31 +30,34 @@ class Whole:
         """Starts what does not run, and waits until all are ready."""
         run_all(*self._roles.values())
 
+    def restart(self) -> None:
+        """Kills all, and starts them without waiting for them."""
+        self.kill()
+        for operator in self._roles.values():
+            operator.start()
+
     def kill(self) -> None:
         """Ends all of them as a power cut would."""
         for operator in self._roles.values():
             operator.kill()
 
 
-@pytest.fixture(scope="module")
-def whole(request: pytest.FixtureRequest, operators: Operators, provider: RunningOperator) -> Iterator[Whole]:
-    """The roles with the settings that the test module's `SETTINGS` names; they end with the module."""
+@pytest.fixture
+def nobody_else(operators: Operators) -> None:
+    """Ends the roles that other tests share."""
+    operators.kill_roles()
+
+
+@pytest.fixture
+def whole(request: pytest.FixtureRequest, operators: Operators, nobody_else: None) -> Iterator[Whole]:
+    """The roles with the settings that the test module's `SETTINGS` names."""
     whole = Whole(operators, getattr(request.module, "SETTINGS", {}))
     yield whole
     whole.kill()
 
 
 @pytest.fixture
-def nobody_else(
-    scheduler: RunningOperator, binder: RunningOperator, nodeclaims: RunningOperator, provider: RunningOperator
-) -> None:
-    """Ends the roles that other tests share."""
-    for other in (scheduler, binder, nodeclaims, provider):
-        other.kill()
-
-
-@pytest.fixture
-def scene(ground: World, proxy: Proxy, nobody_else: None, whole: Whole) -> Iterator[Scene]:
+def scene(ground: World, proxy: Proxy, whole: Whole) -> Iterator[Scene]:
     """A pool without a node, and all roles at work. In the end nothing at all may be left of it."""
     whole.run()
     scene = Scene(ground)

@@ -1,6 +1,6 @@
 """One test's part of the cluster: names that nobody else has, what it creates, and what it waits for."""
 
-import uuid
+import hashlib
 from collections.abc import Mapping, Sequence
 
 from dra_builders import manifests
@@ -55,7 +55,7 @@ class World:
         self.api = api
         self.mirror = mirror
         self.namespace = namespace
-        self.id = uuid.uuid4().hex[:6]
+        self.id = hashlib.sha256(namespace.encode()).hexdigest()[:6]
         self.driver = f"gpu-{self.id}.example.com"
         self.resource = f"{self.id}.example.com/gpu"
         self.is_contested = False

@@ -3,7 +3,6 @@
 A step lasts until what it expects has happened. Its seconds only say whose grace period ends in it.
 """
 
-import time
 from collections.abc import Iterable
 from contextlib import suppress
 from fnmatch import fnmatchcase
@@ -14,7 +13,7 @@ from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
 from dra_cluster.operators import RunningOperator
 from dra_cluster.play import admit, admitted
 from dra_cluster.world import OF_CLUSTER, World
-from dra_controlplane.waiting import wait_until
+from dra_controlplane.waiting import clock, wait_until
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of, differences
 from dra_scheduling.model.claims import CLAIM_FINALIZER
 
@@ -34,7 +33,7 @@ class ServerRun:
         self._ends: dict[str, int] = {}
         """By UID, when the grace period of an evicted pod ends on the scenario's clock."""
         self._evicted: dict[str, str] = {}
-        self._create_all(scenario.manifests(time.time()))
+        self._create_all(scenario.manifests(clock().time_of_day()))
 
     def play(self, step: Step) -> Observed:
         """Return what has happened in a step, once that is as expected or patience has run out."""
@@ -44,7 +43,7 @@ class ServerRun:
         self._change(step)
         if step.binder != "paused":
             self._binder.resume()
-        time.sleep(step.lasts)
+        clock().sleep(step.lasts)
         with suppress(TimeoutError):
             self._world.mirror.until(lambda: not any(differences(step, self._look(step))), "the step")
         observed = self._look(step)
@@ -75,7 +74,7 @@ class ServerRun:
                     world.purge(resource, meta["name"])
         for name, phase in step.finishes.items():
             world.patch_status(PODS, name, {"phase": phase})
-        self._create_all(step.manifests(time.time()))
+        self._create_all(step.manifests(clock().time_of_day()))
 
     def _pods(self) -> tuple[Json, ...]:
         return self._world.mirror.items(PODS, self._world.namespace)

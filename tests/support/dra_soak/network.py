@@ -122,7 +122,7 @@ class Network:
         server.store.listeners.append(self._changed)
         self._compact(0)
 
-    def serve(self, request: "_Request") -> HttpAnswer:
+    def serve(self, request: "Request") -> HttpAnswer:
         """Return what the server answers."""
         method, path, payload, headers = request
         self.requests += 1
@@ -153,7 +153,7 @@ class Network:
         self.loop.call_later(COMPACTION_SECONDS, self._compact, self.server.store.version)
 
 
-class _Request(NamedTuple):
+class Request(NamedTuple):
     method: str
     path: str
     payload: bytes | None
@@ -200,7 +200,7 @@ class Link:
                 await asyncio.sleep(0)
         if self.process.has_ended:
             raise asyncio.CancelledError
-        request, answer = _Request(method, path, payload, headers), self.process.create_future()
+        request, answer = Request(method, path, payload, headers), self.process.create_future()
         fault = "lost" if self.is_cut_off else self.fault(READ_FAULTS if method == "GET" else WRITE_FAULTS)
         if fault:
             self._go_wrong(fault, request, answer)
@@ -212,7 +212,7 @@ class Link:
                     self.world.call_later(self.dice.uniform(0, NO_FAULTS.longest_delay), self.network.serve, request)
         return await answer
 
-    def _go_wrong(self, fault: str, request: _Request, answer: asyncio.Future[HttpAnswer]) -> None:
+    def _go_wrong(self, fault: str, request: Request, answer: asyncio.Future[HttpAnswer]) -> None:
         later, way, heads = self.world.call_later, self.latency(), self.dice.random() < 0.5
         if fault in _REFUSALS:
             error = _REFUSALS[fault]
@@ -233,7 +233,7 @@ class Link:
             if heads:
                 later(2 * way, _fail, answer, _reset())
 
-    def _arrive(self, request: _Request, answer: asyncio.Future[HttpAnswer] | None = None, way: float = 0.0) -> None:
+    def _arrive(self, request: Request, answer: asyncio.Future[HttpAnswer] | None = None, way: float = 0.0) -> None:
         said = self.network.serve(request)
         if request.method != "GET" and self.weather.after_write is not None and not self.process.has_ended:
             self.weather.after_write(request.method, request.path)
@@ -284,7 +284,7 @@ class OpenWatch:
         self._arrived: list[bytes | OSError | None] = []
         self._waiter: asyncio.Future[None] | None = None
         self._lag = self._last_arrival = 0.0
-        self._has_news = False
+        self._has_news = self._is_frozen = False
         self.on_silence: Callable[[], None] | None = None
         """Called when the process may hear nothing for longer than the watch lasts."""
         self.last_heard = link.process.time()
@@ -295,8 +295,21 @@ class OpenWatch:
 
     def send_news(self, *, is_first: bool = False) -> None:
         """Send what has happened."""
-        if (events := self._source.poll()) or is_first:
+        if not self._is_frozen and ((events := self._source.poll()) or is_first):
             self._send_events(events, "mute_watch" if self._link.is_cut_off else self._link.fault(WATCH_FAULTS))
+
+    @property
+    def path(self) -> str:
+        """That of its kind."""
+        return self._source.kind.path()
+
+    def freeze(self) -> None:
+        """Pass nothing on any more."""
+        self._is_frozen = True
+
+    def expire(self) -> None:
+        """End with 410."""
+        self._send_events([], "expired_watch")
 
     def close(self) -> None:
         """Break off from the side of the process."""
@@ -347,7 +360,7 @@ class OpenWatch:
 
     def _time_out(self) -> None:
         link = self._link
-        if link.is_cut_off:
+        if link.is_cut_off or self._is_frozen:
             self._fall_silent()
         elif self._has_news:
             self._send(orjson.dumps(self._source.bookmark(), option=orjson.OPT_APPEND_NEWLINE))

@@ -100,6 +100,15 @@ class Replica(Weather):
         if self._life is not None and self._befalls("pause", seconds):
             self._life.loop.pause(seconds)
 
+    def resume(self) -> None:
+        """SIGCONT."""
+        if self._life is not None:
+            self._life.loop.resume()
+
+    def connect(self, process: ProcessLoop, dice: Random) -> Link:
+        """Return the way from a new process to the server."""
+        return Link(self.network, process, self, dice)
+
     def skew(self, seconds: float, rate: float = 1.0) -> None:
         """Set the machine's time of day so far ahead of the true one, and let its timers run at this rate."""
         self.wall_offset, self.clock_rate = seconds, rate
@@ -192,7 +201,7 @@ class _Life(OperatorHost):
         self.loop.set_rate(replica.clock_rate)
         self.monotonic = self.loop.time
         self.runtime: Runtime | None = None
-        self._link = Link(replica.network, self.loop, replica, dice)
+        self._link = replica.connect(self.loop, dice)
         self._turns: dict[threading.Thread, _Turns] = {}
         self._stop = asyncio.Event()
         self.loop.context.run(HOST.set, self)

@@ -9,8 +9,8 @@ import itertools
 import sys
 from asyncio import _get_running_loop, _set_running_loop
 from collections import deque
-from collections.abc import AsyncGenerator, Callable, Coroutine
-from contextlib import ExitStack
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterator
+from contextlib import ExitStack, contextmanager
 from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, TypeVar
@@ -151,20 +151,37 @@ class VirtualLoop(_Loop):
 
     def run(self, job: Coroutine[Any, Any, Result]) -> Result:
         """Return what the job returns. Whatever else still runs then is cancelled, in every process."""
+        try:
+            with self._turning():
+                task = self.create_task(job)
+                self._run_until(task)
+                return task.result()
+        finally:
+            self.close()
+
+    def advance(self, seconds: float) -> None:
+        """Let so much time pass. Everything then stands still until the next call, or until `close`."""
+        over = self.create_future()
+        self.call_later(seconds, over.set_result, None)
+        with self._turning():
+            self._run_until(over)
+
+    def close(self) -> None:
+        """Cancel whatever still runs, in every process."""
+        with self._turning():
+            self._clean_up()
+
+    @contextmanager
+    def _turning(self) -> Iterator[None]:
         outer, hooks = _get_running_loop(), sys.get_asyncgen_hooks()
         sys.set_asyncgen_hooks(firstiter=None, finalizer=self._close_generator)
         try:
-            task = self.create_task(job)
-            self._run_until(task)
-            return task.result()
+            yield
         finally:
-            try:
-                self._clean_up()
-            finally:
-                sys.set_asyncgen_hooks(*hooks)
-                _set_running_loop(outer)
+            sys.set_asyncgen_hooks(*hooks)
+            _set_running_loop(outer)
 
-    def _run_until(self, task: asyncio.Task[Any]) -> None:
+    def _run_until(self, task: asyncio.Future[Any]) -> None:
         ready, timers, moved_at = self.ready, self.timers, self.calls
         while True:
             self._run_ready(moved_at + MOST_AT_ONCE)
@@ -278,12 +295,17 @@ class ProcessLoop(_Loop):
         self._resumes_at = max(self._resumes_at, self.world.now + seconds)
         self.world.call_at(self._resumes_at, self._resume)
 
+    def resume(self) -> None:
+        """End a pause before its time."""
+        self._resumes_at = 0.0
+        self._resume()
+
     def end(self) -> None:
         """End the process. Its tasks are cancelled only to be rid of them: who serves it must heed `has_ended`."""
         if not self.has_ended:
-            self.has_ended, self._resumes_at = True, 0.0
+            self.has_ended = True
             del self.world.processes[self]
-            self._resume()
+            self.resume()
             self._cancel_all(CLEAN_UP_ROUNDS)
 
     def _resume(self) -> None:

@@ -2,7 +2,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.fixtures import wait_until_free
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World
@@ -13,14 +13,13 @@ from dra_scenarios.scenario import Scenario, Step, differences, scenarios
 SCENARIOS = scenarios("onServer")
 
 
-@pytest.fixture(scope="module")
-def both_roles(apart: Apart) -> Iterator[RunningOperator]:
+@pytest.fixture
+def both_roles(apart: Cluster) -> Iterator[RunningOperator]:
     operator = apart.operator("scenarios")
     yield operator
     operator.kill()
 
 
-@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" not in one.world], ids=str)
 def test_on_an_api_server(
     world: World, scheduler: RunningOperator, binder: RunningOperator, scenario: Scenario
@@ -29,7 +28,6 @@ def test_on_an_api_server(
     play(scenario, world, scheduler, binder)
 
 
-@pytest.mark.controlplane
 @pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" in one.world], ids=str)
 def test_on_a_server_with_pod_groups_of_kubernetes(
     site: World, both_roles: RunningOperator, scenario: Scenario
