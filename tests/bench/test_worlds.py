@@ -14,7 +14,7 @@ SMALL = fleets(nodes=3, wide_nodes=3)
 
 def placed(fleet: Fleet, count: int) -> int:
     deciding = Deciding(map(read, (*fleet.objects(), *pod_with_claim(0, wish(count, fleet.kind)))))
-    deciding.decide()
+    deciding.decide_all()
     return deciding.placed
 
 

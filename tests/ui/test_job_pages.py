@@ -183,7 +183,7 @@ def test_a_pod_that_waits_for_its_victim_has_a_page_and_a_nearest_miss():
     pods = {"victim": {"runs": "n", "gpus": 2}, "urgent": {"gpus": 1, "priority": 50}}
     world = VictimWorld(objects_of({"nodes": {"n": {"gpus": 2}}, "pods": pods}))
     world.run()
-    site = site_of_objects(world.objects.values())
+    site = site_of_objects(world.objects)
     assert world.requests["urgent"].spec.promise
 
     page = part(site, "/pods/default/urgent")

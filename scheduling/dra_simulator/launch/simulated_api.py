@@ -84,23 +84,28 @@ class SimulatedApi:
 
     def bind(self, assignment: Assignment) -> None:
         """Allocate and reserve the pod's claims, bind it and start it. Its BindRequest keeps its volumes."""
-        pod, request = assignment.pod, self.write_request(assignment)
+        request = self.write_request(assignment)
+        if (pod := self.allocate(request, assignment.pod)) is not None:
+            ready = replace(pod.status, conditions=(PodCondition(READY, "True"),))
+            self.put(with_kept_queue(replace(pod, status=ready), assignment.queue))
+            self.set_phase(request, SUCCEEDED)
+
+    def allocate(self, request: BindRequest, pod: Pod) -> Pod | None:
+        """Return the pod as it runs once it is bound, and write its claims; None if the request does not fit it."""
         plan = make_plan(request, pod)
         if not isinstance(plan, Plan):
-            return
+            return None
         for one in plan.regular:
             if (claim := self.get(ResourceClaim, one.key)) is not None:
                 self._reserve(claim, plan, one.allocation)
         status = replace(pod.status, phase="Running", start_time=time_of(self.time), nominated_node_name="")
-        status = replace(status, conditions=(PodCondition(READY, "True"),))
         special = None
         if plan.extended is not None:
             special = with_uid(special_claim(plan, special_names(pod.metadata.name, pod.metadata.uid, "")[0]))
             self._reserve(special, plan, plan.extended.allocation)
             status = replace(status, extended_resource_claim_status=plan.pod_status(special))
         status = replace(status, node_allocatable_resource_claim_statuses=plan.taken_of_node(special))
-        self.put(with_kept_queue(Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status), assignment.queue))
-        self.set_phase(request, SUCCEEDED)
+        return Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status)
 
     def release(self, asked: ClaimRelease) -> None:
         """Take a PodGroup out of its claim."""

@@ -16,8 +16,7 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged, SearchEnded
 from dra_scheduling.cycle.flood_pacing import SMALL_CROWD
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.record import event_line, header_line, read_header, read_line
-from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.record import event_line, read_line
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.search_findings import SearchFinding
 from dra_scheduling.gangs.job_placement import MANY_PODS
@@ -31,8 +30,8 @@ class BackgroundWorld(VictimWorld):
 
     def __init__(self, world: Json, readings: int = 10, plan: PlanSettings | None = None) -> None:
         self.searches = Searches()
-        self.ports = {"deadlines": Readings(readings), "background": self.searches}
-        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **self.ports)
+        ports = {"deadlines": Readings(readings), "background": self.searches}
+        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **ports)
 
     def add(self, **pods: Json) -> None:
         self.put(*objects({"pods": pods}))
@@ -176,7 +175,7 @@ def test_room_that_was_freed_during_a_search_in_vain_is_used() -> None:
     said["pods"]["old"] = {"gpus": 1, "runs": "n0", "by": "plugin"}
     said["nodes"] |= racks("8:r0", served_by="plugin")["nodes"]
     world = searching(said, readings=0)
-    world.remove(Pod, "old")
+    world.drop(Pod, "old")
 
     world.finish()
     world.run(2)
@@ -197,8 +196,8 @@ def test_a_search_whose_copy_is_lost_is_done_in_the_loop() -> None:
 def test_a_gang_that_falls_apart_during_its_search_leaves_no_search_behind() -> None:
     world = searching(tight_gang(priority=10))
     world.add(low={"gpus": 1})
-    for name in [name for kind, name in world.objects if kind is Pod and name not in {"a-00", "low"}]:
-        world.remove(Pod, name)
+    for name in [one.key.name for one in world.pods if one.key.name not in {"a-00", "low"}]:
+        world.drop(Pod, name)
 
     world.finish()
 
@@ -221,8 +220,7 @@ def test_a_finding_of_an_earlier_term_is_ignored() -> None:
 
 def test_a_loop_that_goes_on_from_a_snapshot_takes_the_finding() -> None:
     world = searching(tight_gang())
-    header = read_header(header_line(world.scheduler.settings, world.scheduler.state))
-    world.scheduler = Scheduler(header.settings, objects=world.objects.values(), state=header.state, **world.ports)
+    world.resume()
 
     world.finish()
 
@@ -274,8 +272,7 @@ def test_a_victim_that_is_protected_by_now_stays() -> None:
 def test_fewer_victims_go_if_another_pod_has_left_their_node() -> None:
     world, found = reclaiming()
     leaving = next(name for name in full(2)["pods"] if name[:5] == found[0][:5] and name not in found)
-    world.remove(Pod, leaving)
-    world.finish_evictions()
+    world.ends(leaving)
 
     while world.searches.started:
         world.finish()
@@ -292,7 +289,7 @@ def test_small_pods_are_placed_during_a_plan_which_names_only_pods_that_are_left
 
     world.add(small={"cpu": "100m"})
     for name in deleted:
-        world.remove(Pod, name)
+        world.drop(Pod, name)
     assert list(world.placed) == ["small"]
 
     decisions = world.finish() + (world.finish() if deleted else [])
@@ -331,8 +328,7 @@ def two_full_racks() -> BackgroundWorld:
 def test_nobody_is_evicted_for_a_gang_that_fits_elsewhere_by_now() -> None:
     world = two_full_racks()
     (chosen,) = world.searches.started[0][1].victims.units[0].uids
-    world.remove(Pod, *{"v1", "v5"} - {chosen})
-    world.finish_evictions()
+    world.ends(*{"v1", "v5"} - {chosen})
 
     finish_all(world)
 
@@ -341,12 +337,11 @@ def test_nobody_is_evicted_for_a_gang_that_fits_elsewhere_by_now() -> None:
 
 def test_nobody_is_evicted_if_room_is_freed_during_the_second_search() -> None:
     world = two_full_racks()
-    member = world.objects[Pod, "a-00"]
+    member = world.find(Pod, "a-00")
     world.put(replace(member, metadata=replace(member.metadata, labels={**member.metadata.labels, "edited": "yes"})))
     world.finish()
     (chosen,) = world.searches.started[0][1].victims.units[0].uids
-    world.remove(Pod, *{"v1", "v5"} - {chosen})
-    world.finish_evictions()
+    world.ends(*{"v1", "v5"} - {chosen})
 
     finish_all(world)
 
@@ -370,7 +365,7 @@ def test_fewer_victims_go_if_another_node_has_room_for_a_member_by_now() -> None
     said["groups"] = {"g": {"min": 2, "spec": {"priorityClassName": "own"}}}
     said["pods"] = pods | {"a": {"count": 2, "gpus": 1, "by": "plugin", "group": "g", "priority": 10}}
     world = searching(said, readings=0)
-    world.remove(Pod, *pods.keys() - {unit.uids[0] for unit in world.searches.started[0][1].victims.units})
+    world.drop(Pod, *pods.keys() - {unit.uids[0] for unit in world.searches.started[0][1].victims.units})
 
     finish_all(world)
 
@@ -399,11 +394,11 @@ def test_a_gang_that_awaits_devices_is_not_searched_again_when_a_pod_without_any
     world.finish()
     world.put(*objects({"pods": {"small": {"cpu": "100m", "queue": "own", "runs": "n0000"}}}))
 
-    world.remove(Pod, "small")
+    world.drop(Pod, "small")
     world.run(2)
     assert (len(world.victims), world.searches.started) == (MANY_PODS, [])
 
-    world.remove(Pod, "g00-000")
+    world.drop(Pod, "g00-000")
     assert any(one.withdrawn_promises for one in world.run(2))
 
 
@@ -414,7 +409,7 @@ def test_a_gang_on_several_nodes_stays_if_another_pod_has_made_room() -> None:
     pods["new"]["selector"] = {"t/rack": "r0"}
     said = racks("3:r0 2:r1", served_by="plugin") | {"groups": {"x": {"min": 2}, "y": {"min": 2}}, "pods": pods}
     world = searching(said, readings=0)
-    world.remove(Pod, "top")
+    world.drop(Pod, "top")
 
     finish_all(world)
 
@@ -431,7 +426,7 @@ def test_a_nominee_that_has_found_another_node_is_no_victim() -> None:
     world.ports["deadlines"].readings = 10**4
     world.put(*objects({"nodes": {"n1": racks("1:r0 1:r1", served_by="plugin")["nodes"]["n1"]}}))
     world.run(1)
-    world.bind(world.requests["mid"])
+    world.carry_out(world.requests["mid"])
 
     finish_all(world)
 

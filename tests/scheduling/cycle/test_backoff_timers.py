@@ -24,7 +24,7 @@ def resting(world: World, *minutes: float, name: str = "large", failures: int = 
 def told_to_wait() -> World:
     """A pod whose only type rests for two minutes, and for three where devices are wanted."""
     world = World()
-    world.add(node_pool(), resting(world, 2, 3), cpu_pod("p"))
+    world.put(node_pool(), resting(world, 2, 3), cpu_pod("p"))
     message = said(world.rest())
     assert "its instance types have failed to become nodes lately, tried again at 2026-01-01T00:02:00Z" in message
     return world
@@ -62,7 +62,7 @@ def test_a_type_that_is_gone_by_then_wakes_nobody() -> None:
 def test_a_rest_that_somebody_ends_early_is_over_at_once() -> None:
     start = World().now
     world = told_to_wait()
-    world.add(replace(resting(world, 1), status=replace(resting(world, 1).status, registration_retry_after="")))
+    world.put(replace(resting(world, 1), status=replace(resting(world, 1).status, registration_retry_after="")))
 
     seconds, pods = waited(world, start)
 
@@ -72,7 +72,7 @@ def test_a_rest_that_somebody_ends_early_is_over_at_once() -> None:
 def test_a_rest_that_is_made_longer_meanwhile_wakes_nobody_before_its_new_end() -> None:
     world = told_to_wait()
     start = world.now
-    world.add(resting(world, 10, failures=2))
+    world.put(resting(world, 10, failures=2))
     assert set(names(world.rest(), Unschedulable)) == {"p"}
 
     seconds, pods = waited(world, start)

@@ -49,31 +49,31 @@ def test_a_daemon_is_evaluated_on_its_own_node_only(cpu: str, kind: type) -> Non
 
 def test_a_daemon_that_is_seen_before_its_node_waits_for_it() -> None:
     world = World()
-    world.add(node("n1"), node("n2"), daemon("n3"))
+    world.put(node("n1"), node("n2"), daemon("n3"))
     assert said(world.rest()).startswith("0/2 nodes fit: on 2:")
 
-    world.add(node("n3"))
+    world.put(node("n3"))
 
     assert names(world.rest(), Assignment) == ["agent"]
 
 
 def test_a_driver_is_bound_to_the_new_node_that_waits_for_it() -> None:
     world = World()
-    world.add(node_pool(), instance_type())
+    world.put(node_pool(), instance_type())
     claim = world.nominate("trainer")
     world.show(claim, node_name=claim.name)
     ready = node(claim.name, labels=POOL_LABEL)
     not_ready = Taint(key="node.kubernetes.io/not-ready", effect="NoSchedule")
-    world.add(replace(ready, spec=replace(ready.spec, taints=(not_ready,))), daemon(claim.name))
+    world.put(replace(ready, spec=replace(ready.spec, taints=(not_ready,))), daemon(claim.name))
     assert names(world.rest(), Unschedulable) == ["agent"]
 
-    world.add(ready)
+    world.put(ready)
 
     assert names(world.rest(), Assignment) == ["agent"]
 
 
 def test_a_daemon_with_devices_waits_until_its_node_is_initialized() -> None:
     world = World()
-    world.add(node("n1", labels=POOL_LABEL, allocatable=GPU), daemon("n1", **GPU))
+    world.put(node("n1", labels=POOL_LABEL, allocatable=GPU), daemon("n1", **GPU))
 
     assert "still being set up" in said(world.rest())

@@ -214,7 +214,7 @@ def test_a_job_that_is_given_a_short_run_time_passes_the_equal_ones_before_it() 
     world.end("r0")
     world.settle()
 
-    group = world.objects[PodGroup, "w2"]
+    group = world.find(PodGroup, "w2")
     world.put(replace(group, metadata=replace(group.metadata, annotations={RUN_TIME_ANNOTATION: "5m"})))
     world.settle()
 

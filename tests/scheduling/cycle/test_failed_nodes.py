@@ -4,11 +4,9 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import node, pod
-from dra_operating.core import ToldCore
+from dra_loop.loop import Loop
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.queue import LONGEST_BACKOFF
-from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.instancetypes import ZONE_LABEL
 from dra_scheduling.model.bindrequests import FAILED, BindRequestStatus, VolumeBinding
 from dra_scheduling.state.assignments import Assignment
@@ -16,13 +14,13 @@ from dra_scheduling.state.assignments import Assignment
 DATA = (VolumeBinding(claim_name="data"),)
 
 
-def fail_next_bind(core: ToldCore, volumes: tuple[VolumeBinding, ...], number: int) -> str:
+def fail_next_bind(core: Loop, volumes: tuple[VolumeBinding, ...], number: int) -> str:
     core.now += LONGEST_BACKOFF
     (outcome,) = core.scheduler.decide(core.now).outcomes
     assert isinstance(outcome, Assignment)
     request = bind_request(replace(outcome, volumes=volumes))
     request = replace(request, metadata=replace(request.metadata, uid="request", generation=number))
-    core.add(request, replace(request, status=BindRequestStatus(phase=FAILED, failed_attempts=1)))
+    core.put(request, replace(request, status=BindRequestStatus(phase=FAILED, failed_attempts=1)))
     return outcome.node
 
 
@@ -36,16 +34,16 @@ def fail_next_bind(core: ToldCore, volumes: tuple[VolumeBinding, ...], number: i
     ],
 )
 def test_the_order_of_nodes_after_failures(nodes: str, volumes: tuple[VolumeBinding, ...], tried: str) -> None:
-    core = ToldCore(Scheduler(SchedulerSettings()), now=0.0)
-    core.add(*(node(name, labels={ZONE_LABEL: name[0]}) for name in nodes.split()), pod("p"))
+    core = Loop(now=0.0)
+    core.put(*(node(name, labels={ZONE_LABEL: name[0]}) for name in nodes.split()), pod("p"))
     expected = tried.split()
 
     assert [fail_next_bind(core, volumes, number + 1) for number in range(len(expected))] == expected
 
 
 def test_a_failed_node_may_be_gone() -> None:
-    core = ToldCore(Scheduler(SchedulerSettings()), now=0.0)
-    core.add(node("a1"), node("a2"), pod("p"))
+    core = Loop(now=0.0)
+    core.put(node("a1"), node("a2"), pod("p"))
     core.remove(node(fail_next_bind(core, DATA, 1)))
 
     assert fail_next_bind(core, DATA, 2) == "a2"

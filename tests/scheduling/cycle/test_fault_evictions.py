@@ -27,7 +27,7 @@ def world_of(restart="never", *, nodes=8, gpus=1, pod=None, more=None, **evictio
 
 
 def taint(world, *nodes, devices="g0", written=FATAL):
-    world.put(*(with_taints(world.objects[ResourceSlice, f"n{one}"], devices, written, world.now) for one in nodes))
+    world.put(*(with_taints(world.find(ResourceSlice, f"n{one}"), devices, written, world.now) for one in nodes))
 
 
 def spared(world):
@@ -110,7 +110,7 @@ def test_health_alone_evicts_nobody():
 
 def test_a_pod_stays_while_another_keeps_its_claim():
     world = world_of(nodes=1)
-    claim = next(one for one in world.objects.values() if isinstance(one, ResourceClaim))
+    claim = next(one for one in world.objects if isinstance(one, ResourceClaim))
     users = (*claim.status.reserved_for, ResourceClaimConsumerReference(resource="pods", name="other", uid="other"))
     world.put(replace(claim, status=replace(claim.status, reserved_for=users)))
     taint(world, 0)
@@ -186,7 +186,7 @@ def test_a_rule_for_all_devices_evicts_nobody():
     world.put(rule_for(driver="a"))
 
     assert world.step(1000) == []
-    world.remove(DeviceTaintRule, "rule")
+    world.drop(DeviceTaintRule, "rule")
     assert (world.step(1000), spared(world)) == ([], {})
 
 

@@ -8,8 +8,6 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.flood_pacing import BATCH, CROWD, DEAR_TURNS, SMALL_BATCH
-from dra_scheduling.cycle.record import header_line, read_header
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.pods import Pod
 
 PODS = CROWD + 20
@@ -51,7 +49,7 @@ def test_another_tenant_waits_for_few_turns_on_arrival_and_after_freed_room(floo
     assert len({*world.says, *world.placed}) == PODS + 10
 
     world.now += 2
-    world.remove(Pod, "x-00")
+    world.drop(Pod, "x-00")
     assert world.turns_before_others("y") <= SMALL_BATCH
 
 
@@ -80,7 +78,7 @@ def test_the_last_pod_of_a_flood_has_its_turn_though_the_first_are_woken_all_the
         world.now += 10
         world.scheduler.decide(world.now)
         world.put(node)
-        world.remove(type(node), "m")
+        world.drop(type(node), "m")
 
     assert f"f{PODS - 1}" in world.turns
 
@@ -89,11 +87,10 @@ def test_a_loop_that_goes_on_from_a_snapshot_paces_alike() -> None:
     world = FloodedWorld(FLOODS["too large"])
     for _ in range(3):
         world.scheduler.decide(world.now)
-    header = read_header(header_line(world.scheduler.settings, world.scheduler.state))
-    other = Scheduler(header.settings, objects=world.objects.values(), state=header.state)
+    other = world.heir()
 
     for _ in range(3):
-        assert other.decide(world.now) == world.scheduler.decide(world.now)
+        assert other.decide() == world.decide()
 
 
 def test_within_a_flood_room_goes_to_the_higher_priority() -> None:

@@ -24,7 +24,6 @@ from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read, read_as
-from dra_simulator.launch.simulated_api import SimulatedApi
 
 SECONDS = 45.0
 RUNS = [{"state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}}]
@@ -65,10 +64,10 @@ ORDINARY: dict[str, tuple[Event, ...]] = {
 def after(events: tuple[Event, ...], seconds: float = SECONDS) -> World:
     """A world in which the new pod did not get the only device before the last of the events."""
     world = World(cooldown_seconds=seconds)
-    world.add(RUNNING, HELD, *OTHERS)
+    world.put(RUNNING, HELD, *OTHERS)
     for event in events:
         assert not world.decide().assignments
-        world.scheduler.observe(event, world.now)
+        (world.remove if isinstance(event, ObjectRemoved) else world.put)(event.value)
     return world
 
 
@@ -93,10 +92,10 @@ def test_a_cooldown_of_zero_holds_nothing() -> None:
 
 def test_a_node_is_planned_only_for_pods_beyond_the_devices_in_cooldown() -> None:
     world = after(FORCED["pod first"])
-    world.add(node_pool(), instance_type(gpus=1))
+    world.put(node_pool(), instance_type(gpus=1))
     assert "no new node: node n1 will fit after the cool-down" in said(world.rest())
 
-    world.add(claim("more", request()), pod("second", claims={"gpu": "more"}))
+    world.put(claim("more", request()), pod("second", claims={"gpu": "more"}))
     decisions = world.rest()
 
     assert (len(decisions.node_claims), decisions.assignments) == (1, ())
@@ -105,7 +104,7 @@ def test_a_node_is_planned_only_for_pods_beyond_the_devices_in_cooldown() -> Non
 def test_a_snapshot_keeps_the_cooldown() -> None:
     world = after(FORCED["pod first"])
 
-    world.restore(FREE, *OTHERS)
+    world.resume()
 
     assert "cool-down" in said(world.decide())
     assert world.pause() == SECONDS
@@ -114,10 +113,8 @@ def test_a_snapshot_keeps_the_cooldown() -> None:
 def test_the_simulator_ends_terminating_pods_in_the_ordinary_way() -> None:
     terminating = replace(RUNNING, metadata=replace(RUNNING.metadata, deletion_timestamp="2026-01-01T00:00:30Z"))
     world = after((ObjectChanged(terminating),))
-    api = SimulatedApi(world.scheduler, world.now)
-    api.put(HELD)
 
-    api.delete(terminating)
+    world.api.delete(terminating)
 
     assert names(world.decide(), Assignment) == ["new"]
 
@@ -128,27 +125,27 @@ def share(name: str) -> ResourceClaim:
 
 def run_and_force(world: World, *called: str) -> None:
     """Let pods run with the claim `held` and vanish one by one; the claim still names the last one."""
-    world.add(*(pod(name, claims={"nic": "held"}) for name in called))
+    world.put(*(pod(name, claims={"nic": "held"}) for name in called))
     placed = world.rest().assignments
     running = [replace(one.pod, spec=replace(one.pod.spec, node_name="n1"), status=RUNNING.status) for one in placed]
-    world.add(*running)
+    world.put(*running)
     for number, one in enumerate(running):
         users = tuple(map(reserved_for, running[number:]))
         status = ResourceClaimStatus(allocation=placed[0].claims[0].allocation, reserved_for=users)
-        world.add(replace(share("held"), status=status))
+        world.put(replace(share("held"), status=status))
         world.remove(one)
 
 
 @pytest.mark.parametrize("rounds", [["a"], ["ab"], ["a", "b"], ["ab", "cd"]], ids=" then ".join)
 def test_each_allocation_of_a_claim_keeps_one_share_of_its_own_in_cooldown(rounds: list[str]) -> None:
     world = World(cooldown_seconds=SECONDS)
-    world.add(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("4")), share("held"))
+    world.put(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("4")), share("held"))
     for called in rounds:
         run_and_force(world, *called)
-        world.add(share("held"))
+        world.put(share("held"))
 
     for name in ("held", "x", "y", "z"):
-        world.add(share(name), pod(name, claims={"nic": name}))
+        world.put(share(name), pod(name, claims={"nic": name}))
 
     assert len(world.rest().assignments) == 4 - len(rounds)
     world.now += SECONDS
@@ -157,9 +154,9 @@ def test_each_allocation_of_a_claim_keeps_one_share_of_its_own_in_cooldown(round
 
 def test_the_share_of_a_claim_that_stays_allocated_counts_once() -> None:
     world = World(cooldown_seconds=SECONDS)
-    world.add(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("2")), share("held"))
+    world.put(node("n1"), driver_class(fleet.NIC), read(fleet.shared_device("2")), share("held"))
     run_and_force(world, "a", "b")
 
-    world.add(share("x"), pod("x", claims={"nic": "x"}))
+    world.put(share("x"), pod("x", claims={"nic": "x"}))
 
     assert names(world.rest(), Assignment) == ["x"]

@@ -8,9 +8,7 @@ from msgspec.structs import replace
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodCondition
@@ -44,20 +42,20 @@ class Rollout(VictimWorld):
         self.put(*objects({"pods": {"new": self.member}}))
 
     def terminates(self):
-        pod = self.objects[Pod, "old0"]
+        pod = self.find(Pod, "old0")
         self.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=time_of(self.now + 30))))
 
     def ends(self):
-        if pod := self.objects.get((Pod, "old0")):
+        if pod := self.find(Pod, "old0"):
             self.put(replace(pod, status=replace(pod.status, phase="Failed")))
 
     def goes(self):
-        self.remove(Pod, "old0")
+        self.drop(Pod, "old0")
 
     def releases_claim(self):
-        for kind, name in list(self.objects):
-            if kind is ResourceClaim and name.startswith("old0-"):
-                self.remove(kind, name)
+        for claim in self.api.of(ResourceClaim):
+            if claim.key.name.startswith("old0-"):
+                self.remove(claim)
 
 
 ENDS = list(permutations(["ends", "goes", "releases_claim"]))
@@ -102,9 +100,7 @@ def test_the_device_may_become_free_while_no_scheduler_runs():
     assert (list(world.requests), world.placed) == (["rival0"], {})
     world.goes()
     world.releases_claim()
-    world.scheduler = Scheduler(world.scheduler.settings, reporter=world)
-    for event in (*map(ObjectChanged, world.objects.values()), LeadershipChanged(is_leading=True)):
-        world.scheduler.observe(event, world.now)
+    world.restart()
     world.run(2)
     assert (list(world.requests), world.placed, world.victims) == (["new"], {"new": "n"}, [])
 
@@ -112,7 +108,7 @@ def test_the_device_may_become_free_while_no_scheduler_runs():
 @pytest.mark.parametrize(("was_evicted", "first"), [(False, "new"), (True, "rival0")])
 def test_the_place_of_a_victim_does_not_go_back_to_its_owner(was_evicted, first):
     rollout = Rollout("name", is_gang=True, rival_quota=0, makes_nodes=False)
-    pod = rollout.objects[Pod, "old0"]
+    pod = rollout.find(Pod, "old0")
     conditions = (PodCondition("DisruptionTarget", "True", "EvictionByEvictionAPI"),) * was_evicted
     rollout.put(replace(pod, status=replace(pod.status, conditions=conditions)))
     for step in (rollout.surges, rollout.terminates, rollout.ends, rollout.goes, rollout.releases_claim):

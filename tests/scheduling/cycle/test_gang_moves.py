@@ -32,7 +32,7 @@ class Broken(RestartedWorld):
         self.cordon("n1")
 
     def cordon(self, name):
-        node = self.objects[Node, name]
+        node = self.find(Node, name)
         self.put(replace(node, spec=replace(node.spec, unschedulable=True)))
 
     def loses_member(self, **said):

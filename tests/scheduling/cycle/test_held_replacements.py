@@ -8,13 +8,11 @@ from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.wire import read, write
+from dra_scheduling.wire import read
 
 SETTINGS = SchedulerSettings(staleness_seconds=-1)
 NAMES = ("m0", "m1", "m2", "m3")
@@ -31,7 +29,7 @@ class Gang(VictimWorld):
 
     def __init__(self, by="template", restart="never", world=None, rival=None, member=None, settings=SETTINGS):
         self.member = {"gpus": 1, "by": by, "group": "g", "priority": 50, **owned_by("first"), **(member or {})}
-        self.restart = restart
+        self._restart = restart
         pods = {name: {**self.member, "runs": "n"} for name in NAMES}
         pods["rival"] = {"gpus": 1, "by": by, "priority": 50, **(rival or {})}
         node = {"has": {"nvidia.com/gpu": 4}} if by == "plugin" else {"gpus": 4}
@@ -42,30 +40,25 @@ class Gang(VictimWorld):
     def step(self, seconds=0):
         """Decide, replace the scheduler as the case says, and let time pass."""
         self.run()
-        old = self.scheduler
-        if self.restart == "replayed":
-            self.scheduler = Scheduler(old.settings, reporter=self, objects=self.objects.values(), state=old.state)
-        elif self.restart == "stored":
-            kept = map(old.cluster.stored_holds.hold_set, old.cluster.holds.nodes)
-            self.start_anew([read(write(one)) for one in kept])
+        if self._restart == "replayed":
+            self.resume()
+        elif self._restart == "stored":
+            self.start_anew(self.hold_sets())
         self.run()
         self.run(seconds)
 
     def start_anew(self, hold_sets):
-        self.scheduler = Scheduler(self.scheduler.settings, reporter=self)
-        for one in (*hold_sets, *self.objects.values()):
-            self.scheduler.observe(ObjectChanged(one), self.now)
-        self.scheduler.observe(LeadershipChanged(is_leading=True), self.now)
+        self.restart([*hold_sets, *self.objects])
 
     def edit(self, name, *, deleting=None, **status):
-        pod = self.objects[Pod, name]
+        pod = self.find(Pod, name)
         end = pod.metadata.deletion_timestamp if deleting is None else time_of(self.now + deleting)
         self.put(Pod(replace(pod.metadata, deletion_timestamp=end), pod.spec, replace(pod.status, **status)))
 
     def drop_claims(self, name):
-        for kind, claim in list(self.objects):
-            if kind is ResourceClaim and claim.startswith(f"{name}-"):
-                self.remove(kind, claim)
+        for claim in self.api.of(ResourceClaim):
+            if claim.key.name.startswith(f"{name}-"):
+                self.remove(claim)
 
     def ends(self, name, phase="Failed"):
         self.edit(name, phase=phase)
@@ -122,7 +115,7 @@ def test_a_gang_that_is_made_anew_keeps_all_places_while_its_last_pod_ends(by, p
     for name in NAMES:
         gang.step(70)
         gang.ends(name)
-        gang.remove(Pod, name)
+        gang.drop(Pod, name)
     for name in NAMES:
         gang.step(5)
         assert gang.requests == {}
@@ -195,7 +188,7 @@ def is_scaled_down(gang):
 def loses_its_group(gang):
     gang.ends("m0")
     gang.run()
-    gang.remove(PodGroup, "g")
+    gang.drop(PodGroup, "g")
 
 
 @pytest.mark.parametrize("happens", [completes, completes_and_its_claim_is_first, is_scaled_down, loses_its_group])
@@ -227,10 +220,10 @@ def test_a_hold_ends_with_its_node(is_gone):
     gang = Gang()
     gang.ends("m0")
     gang.run()
-    node = gang.objects[Node, "n"]
+    node = gang.find(Node, "n")
     assert len(gang.scheduler.cluster.holds) == 1
     if is_gone:
-        gang.remove(Node, "n")
+        gang.drop(Node, "n")
     else:
         gang.put(replace(node, spec=replace(node.spec, unschedulable=True)))
     assert len(gang.scheduler.cluster.holds) == 0

@@ -11,12 +11,13 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.call_counts import calls_of
 from dra_cases.queue_tables import queue
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, ObjectRemoved, WriteResult
+from dra_loop.loop import Loop
+from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.queue import PROMPT_TRIES
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.queues import QueueStatus
 from dra_scheduling.queues.queue_status import figures_of, queue_status
 from dra_scheduling.wire import KubernetesObject, read, write
@@ -29,45 +30,37 @@ def pod(of: str, **rest: object) -> Json:
     return {"labels": {QUEUE_LABEL: of}, "cpu": 0, "asks": {GPU: 1}, **rest}
 
 
-class Loop:
+class OneNode(Loop):
     def __init__(self, gpus: int) -> None:
-        self.objects: list[KubernetesObject] = []
-        self.scheduler = Scheduler(SchedulerSettings(cycle_pods=8))
-        self.scheduler.observe(LeadershipChanged(is_leading=True), NOW)
+        super().__init__((), SchedulerSettings(cycle_pods=8), NOW)
         self.add(nodes={"n": {"has": {GPU: gpus}}})
 
     def add(self, *objects: KubernetesObject, **world: Json) -> None:
-        for value in (*map(read, manifests(world)), *objects):
-            self.objects.append(value)
-            self.scheduler.observe(ObjectChanged(value), NOW)
-
-    def remove(self, name: str) -> None:
-        self.objects = [one for one in self.objects if one.metadata.name != name]
-        self.scheduler.observe(ObjectRemoved(self.scheduler.cluster.placements.pods[ObjectKey("default", name)]), NOW)
+        self.put(*map(read, manifests(world)), *objects)
 
     def placed(self, steps: int = 10**6) -> list[str]:
-        pods = [one.pod for one in self.scheduler.decide(NOW, steps).assignments]
+        pods = [one.pod for one in self.decide(steps).assignments]
         for one in pods:
-            self.scheduler.observe(BindRequestWrite(one.key, one.metadata.uid, WriteResult.DONE), NOW)
+            self.answer(one)
         return [one.metadata.name for one in pods]
 
 
 def test_a_backlog_longer_than_a_batch_does_not_keep_another_queue_out() -> None:
-    loop = Loop(8)
+    loop = OneNode(8)
     loop.add(queue("a"), queue("b", weight=3), pods={"a": pod("a", count=30, priority=9), "b": pod("b", count=30)})
 
     assert Counter(name[0] for name in loop.placed()) == {"a": 2, "b": 6}
 
 
 def test_a_department_gains_nothing_by_having_more_queues() -> None:
-    loop = Loop(8)
+    loop = OneNode(8)
     loop.add(*map(queue, ("d", "d/a", "d/b", "c")), pods={name: pod(name, count=8) for name in "abc"})
 
     assert Counter(name[0] for name in loop.placed()) == {"a": 2, "b": 2, "c": 4}
 
 
 def test_a_pod_that_was_refused_often_does_not_lose_its_turn_to_new_pods() -> None:
-    loop = Loop(2)
+    loop = OneNode(2)
     running = {name: pod("a", runs="n") for name in ("a1", "a2")}
     patient = pod("b", spec={"preemptionPolicy": "Never"})
     loop.add(queue("a"), queue("b"), pods={**running, "b1": patient})
@@ -75,25 +68,25 @@ def test_a_pod_that_was_refused_often_does_not_lose_its_turn_to_new_pods() -> No
         loop.add(nodes={f"useless-{number}": {}})
         assert loop.placed() == []
 
-    loop.remove("a1")
+    loop.drop(Pod, "a1")
     loop.add(pods={"a3": pod("a")})
 
     assert loop.placed() == ["b1"]
 
 
 def test_a_scheduler_made_from_the_state_goes_on_in_the_same_order() -> None:
-    loop, heir = Loop(8), Loop(8)
+    loop = OneNode(8)
     loop.add(queue("a"), queue("b", weight=3), pods={name: pod(name, count=8) for name in "ab"})
     assert len(loop.placed(steps=1)) == 1
 
-    heir.scheduler = Scheduler(loop.scheduler.settings, objects=loop.objects, state=loop.scheduler.state)
+    heir = loop.heir()
 
     assert heir.placed() == loop.placed() != []
 
 
 @pytest.mark.parametrize("seed", range(10))
 def test_kept_shares_and_order_are_those_of_a_new_scheduler(seed: int) -> None:
-    dice, loop, heir, paths = Random(seed), Loop(30), Loop(0), ("d", "d/e", "e/a", "e/b", "d/c", "f", "g")
+    dice, loop, paths = Random(seed), OneNode(30), ("d", "d/e", "e/a", "e/b", "d/c", "f", "g")
 
     def any_pods(name: str) -> Json:
         asks = {GPU: dice.randint(1, 3)}
@@ -108,19 +101,19 @@ def test_kept_shares_and_order_are_those_of_a_new_scheduler(seed: int) -> None:
             case 1:
                 loop.add(nodes={"m": {"has": {GPU: dice.randrange(40)}}})
             case 2 | 3 if step > 4:
-                loop.remove(other.metadata.name)
+                loop.remove(other)
             case 4:
-                loop.scheduler.observe(BindRequestWrite(other.key, other.metadata.uid, WriteResult.REFUSED), NOW)
+                loop.answer(other, WriteResult.REFUSED)
             case _:
                 loop.add(pods=any_pods(f"p{step}") | any_pods(f"q{step}"))
-        heir.scheduler = Scheduler(loop.scheduler.settings, objects=loop.objects, state=loop.scheduler.state)
+        heir = loop.heir()
 
         assert loop.placed(steps=1) == heir.placed(steps=1)
         assert loop.scheduler.state.shares == heir.scheduler.state.shares
 
 
 def calls_for_a_batch(queues: int, news: Json) -> int:
-    loop, names = Loop(1000), [f"q{number:03}" for number in range(queues)]
+    loop, names = OneNode(1000), [f"q{number:03}" for number in range(queues)]
     loop.add(*map(queue, names), pods={f"p{number}": pod(f"q{number % (queues or 1):03}") for number in range(300)})
     loop.placed()
     loop.add(pods=news)
@@ -138,7 +131,7 @@ def test_a_new_request_costs_the_other_waiting_queues_only_a_look_at_their_share
 
 
 def test_a_pod_starts_when_its_queue_is_created() -> None:
-    loop = Loop(1)
+    loop = OneNode(1)
     loop.add(queue("a"), pods={"b1": pod("b")})
     assert loop.placed() == []
 
@@ -149,7 +142,7 @@ def test_a_pod_starts_when_its_queue_is_created() -> None:
 
 @pytest.mark.parametrize("queues", [(), ("a",)])
 def test_pods_of_the_same_second_are_served_in_order_of_arrival(queues: tuple[str, ...]) -> None:
-    loop = Loop(3)
+    loop = OneNode(3)
     loop.add(*map(queue, queues))
     # More than one batch. Only the last pod was created a second earlier.
     for number, name in enumerate("zyxwvutsrqp"):
@@ -161,7 +154,7 @@ def test_pods_of_the_same_second_are_served_in_order_of_arrival(queues: tuple[st
 
 
 def test_a_queue_whose_first_pod_backs_off_is_ranked_by_the_next() -> None:
-    loop = Loop(20)
+    loop = OneNode(20)
     loop.add(queue("a"), queue("b"), pods={"a": pod("a", count=4), "b1": pod("b", asks={GPU: 5}), "b2": pod("b")})
     assert loop.placed(steps=1) == ["a-00"]
 
@@ -171,19 +164,19 @@ def test_a_queue_whose_first_pod_backs_off_is_ranked_by_the_next() -> None:
 
 
 def test_the_name_of_an_unknown_queue_is_forgotten_with_its_pods() -> None:
-    loop = Loop(1)
+    loop = OneNode(1)
     loop.add(queue("a"))
     for number in range(30):
         loop.add(pods={"p": pod(f"typo-{number}")})
         loop.placed()
-        loop.remove("p")
+        loop.drop(Pod, "p")
 
     assert not loop.scheduler.cluster.charges.touched_since(0)[1]
     assert len(loop.scheduler._pods.queue.touched_queues) < 5  # noqa: SLF001  memory shows nowhere else
 
 
 def test_an_absurd_request_gains_no_more_than_a_backlog_and_leaves_the_status_readable() -> None:
-    loop = Loop(8)
+    loop = OneNode(8)
     loop.add(queue("a"), queue("b"), pods={"a": pod("a", count=3, asks={GPU: 2**62}), "b": pod("b", count=8)})
     assert Counter(name[0] for name in loop.placed()) == {"b": 8}
 
@@ -219,7 +212,7 @@ def competing_gangs(api_version: str, spec: Json, first: str) -> tuple[list[Json
 
 def winners(groups: list[Json], pods: list[Json], pauses: tuple[bool, ...]) -> set[str]:
     """Returns the gangs that are placed if the loop decides after just these pods, and in the end."""
-    loop, placed = Loop(3), []
+    loop, placed = OneNode(3), []
     loop.add(*map(read, groups))
     for number, (manifest, decides) in enumerate(zip(pods, (*pauses, True), strict=True)):
         loop.scheduler.observe(ObjectChanged(read(manifest)), NOW - 1 + number / 100)

@@ -5,25 +5,22 @@ from itertools import count
 
 import pytest
 
-from dra_bench.deciding import NOW
 from dra_bench.packing import DRIVER, node_objects, pod_objects, through_loop
 from dra_bench.packing_policies import placed_by
 from dra_bench.packing_trace import Arrivals, TraceNode, TracePod, drawn
 from dra_builders import manifests
 from dra_cases.gpu_clusters import objects_of
+from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
 from dra_scheduling.cluster.pod_refusals import present_class
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.record import InvalidRecordingError, header_line, read_header
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.ranking import Fit
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
-from dra_simulator.launch.simulated_api import SimulatedApi
 from kube_cel import compile_selector
 
 GPU_CLASS = read(manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"'))
@@ -45,44 +42,31 @@ def fleet(size):
     return [TraceNode(f"n{number:02}", *MACHINES[number % len(MACHINES)]) for number in range(size)]
 
 
-class Life:
-    """A leading loop whose pods are bound at once, or deleted."""
+class Life(Loop):
+    """A loop whose pods are bound at once, or deleted."""
 
     def __init__(self, nodes) -> None:
         self._names = (f"p{number}" for number in count())
-        self._serve(Scheduler(), {})
-        for value in (GPU_CLASS, *(value for node in nodes for value in node_objects(node))):
-            self.api.put(value)
-        self.scheduler.observe(LeadershipChanged(is_leading=True), NOW)
-
-    def _serve(self, scheduler, objects) -> None:
-        self.scheduler, self.api = scheduler, SimulatedApi(scheduler, NOW)
-        self.api.objects = objects
+        super().__init__((GPU_CLASS, *(value for node in nodes for value in node_objects(node))))
 
     @property
     def mix(self):
         return self.scheduler.state.mix.mix
-
-    def restore(self) -> None:
-        """Go on from the snapshot that a recording would begin with."""
-        state, objects = read_header(header_line(DEFAULT_SETTINGS, self.scheduler.state)).state, self.api.objects
-        self._serve(Scheduler(objects=objects.values(), state=state), objects)
 
     def arrive(self, shape):
         for value in pod_objects(next(self._names), shape):
             self.api.put(value)
         return value
 
-    def decide(self, pod):
-        for one in self.scheduler.decide(NOW).assignments:
-            self.scheduler.observe(BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE), NOW)
-            self.api.bind(one)
+    def settle(self, pod):
+        for one in self.decide().assignments:
+            self.bind(one)
             return one.node
         self.api.delete(pod)
         return None
 
     def place(self, shape):
-        return self.decide(self.arrive(shape))
+        return self.settle(self.arrive(shape))
 
 
 def best_of_fresh(objects, mix, pod):
@@ -114,7 +98,7 @@ def test_a_long_lived_loop_ranks_as_a_fresh_cluster_with_its_mix(seed) -> None:
         pod = life.arrive(chance.choice(PODS[:6] if step < 25 else PODS))
         objects = list(life.api.objects.values())
 
-        assert life.decide(pod) == best_of_fresh(objects, life.mix, pod), step
+        assert life.settle(pod) == best_of_fresh(objects, life.mix, pod), step
         mixes.add(life.mix)
     assert len(mixes) > 2
 
@@ -126,7 +110,7 @@ def test_a_loop_that_is_restored_again_and_again_learns_and_decides_the_same(see
         for step in range(50):
             happen(life, chance)
             if restores and step % 4 == seed:
-                life.restore()
+                life.resume()
             yield life.place(chance.choice(PODS)), life.scheduler.state.mix
 
     assert list(history(restores=True)) == list(history(restores=False))
@@ -140,7 +124,7 @@ def test_after_a_restart_the_mix_is_learned_from_the_pods_in_whatever_order() ->
         objects, again = list(life.api.objects.values()), Life(())
         for value in random.Random(seed).sample(objects, len(objects)):
             again.api.put(value)
-        again.scheduler.decide(NOW)
+        again.decide()
         mixes.add(again.mix)
 
     ((need,),) = mixes
@@ -166,12 +150,12 @@ def test_pods_that_came_before_their_nodes_are_learned_from_once_these_are_there
     life = Life(())
     for _ in range(5):
         life.arrive(TracePod(4_000, 0, 1, 1000))
-    life.scheduler.decide(NOW)
+    life.decide()
     assert not life.mix
 
     for value in node_objects(fleet(1)[0]):
         life.api.put(value)
-    life.scheduler.decide(NOW)
+    life.decide()
 
     assert [need.cpu for need in life.mix] == [4_000]
 

@@ -16,7 +16,7 @@ EARLIER, LATER = "2026-01-01T00:00:00Z", "2026-01-01T00:00:20Z"
 @pytest.fixture
 def world() -> World:
     world = World()
-    world.add(node_pool(), instance_type())
+    world.put(node_pool(), instance_type())
     return world
 
 
@@ -45,7 +45,7 @@ def test_the_younger_one_goes_whichever_is_seen_first(world: World, order: tuple
     claim = world.nominate("a", "b")
     seen = (at(claim, EARLIER), another(claim, LATER))
 
-    world.add(*(seen[number] for number in order), at(claim, EARLIER), another(claim, LATER))
+    world.put(*(seen[number] for number in order), at(claim, EARLIER), another(claim, LATER))
 
     assert taken_back(world) == ["general-double"]
 
@@ -53,32 +53,32 @@ def test_the_younger_one_goes_whichever_is_seen_first(world: World, order: tuple
 def test_one_that_has_a_machine_stays(world: World) -> None:
     claim = world.nominate("a")
 
-    world.add(at(claim, EARLIER), another(claim, LATER, provider_id="machine"))
+    world.put(at(claim, EARLIER), another(claim, LATER, provider_id="machine"))
 
     assert taken_back(world) == []
 
 
 def test_one_that_some_pod_waits_for_alone_stays(world: World) -> None:
     first = world.nominate("a")
-    world.add(at(first, EARLIER))
-    world.add(cpu_pod("b", "8"))
+    world.put(at(first, EARLIER))
+    world.put(cpu_pod("b", "8"))
     (order,) = world.rest().node_claims
     second = at(world.settle(order), LATER)
     both = nominees_text((*nominees_of(first), *nominees_of(second)))
     meta = msgspec.structs.replace(second.metadata, annotations={NOMINATED_PODS: both})
 
-    world.add(msgspec.structs.replace(second, metadata=meta))
+    world.put(msgspec.structs.replace(second, metadata=meta))
 
     assert taken_back(world) == []
 
 
 def test_one_whose_pods_wait_for_a_node_that_does_not_take_them_stays(world: World) -> None:
     claim = world.nominate("a")
-    world.add(at(claim, EARLIER, node_name=claim.name))
+    world.put(at(claim, EARLIER, node_name=claim.name))
     labels = {"karpenter.sh/nodepool": "general", "karpenter.sh/initialized": "true"}
-    world.add(node(claim.name, labels=labels, allocatable={"cpu": "500m"}))
+    world.put(node(claim.name, labels=labels, allocatable={"cpu": "500m"}))
 
-    world.add(another(claim, LATER))
+    world.put(another(claim, LATER))
 
     assert taken_back(world) == []
 
@@ -87,7 +87,7 @@ def test_a_trial_takes_nothing_back(world: World) -> None:
     claim = world.nominate("a")
     trial = World(is_trial=True)
 
-    trial.add(node_pool(), instance_type(), cpu_pod("a"), at(claim, EARLIER), another(claim, LATER))
+    trial.put(node_pool(), instance_type(), cpu_pod("a"), at(claim, EARLIER), another(claim, LATER))
 
     assert taken_back(trial) == []
 
@@ -95,7 +95,7 @@ def test_a_trial_takes_nothing_back(world: World) -> None:
 def test_only_the_replica_that_leads_takes_back(world: World) -> None:
     claim = world.nominate("a")
     world.scheduler.observe(LeadershipChanged(is_leading=False), world.now)
-    world.add(at(claim, EARLIER), another(claim, LATER))
+    world.put(at(claim, EARLIER), another(claim, LATER))
     assert taken_back(world) == []
 
     world.scheduler.observe(LeadershipChanged(is_leading=True), world.now)

@@ -6,11 +6,9 @@ from collections.abc import Sequence
 import pytest
 
 from dra_builders.values import claim, container, devices, driver_class, node, pod, request, resource_slice
-from dra_operating.core import pause
+from dra_loop.bare_loop import BareLoop
 from dra_operating.supply import cpu_pod, instance_type, node_pool
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject
@@ -35,14 +33,12 @@ WORLDS: dict[str, tuple[KubernetesObject, ...]] = {
 
 def is_served(objects: Sequence[KubernetesObject]) -> bool:
     """Whether the one pod gets a node, now or to come, when all that can be is decided after each object."""
-    now = 1_767_225_600.0
-    core = Scheduler(SchedulerSettings(cycle_pods=10, plan=PlanSettings()))
-    core.observe(LeadershipChanged(is_leading=True), now)
+    loop = BareLoop((), SchedulerSettings(cycle_pods=10, plan=PlanSettings()))
     for value in objects:
-        core.observe(ObjectChanged(value), now)
-        while (seconds := pause(core, now)) <= SOON:
-            now += seconds
-            plans = core.decide(now)
+        loop.put(value)
+        while (seconds := loop.pause()) <= SOON:
+            loop.now += seconds
+            plans = loop.decide()
             if plans.node_claims or any(isinstance(one, Assignment) for one in plans.outcomes):
                 return True
     return False

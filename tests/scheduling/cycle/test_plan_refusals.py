@@ -38,7 +38,7 @@ CONTESTED: dict[str, Json] = {
 
 
 def planned_after(world: World, objects: Json) -> list[str]:
-    world.add(*map(read, manifests(objects)))
+    world.put(*map(read, manifests(objects)))
     world.now += TIED_SECONDS
     orders = world.rest().node_claims
     for order in orders:

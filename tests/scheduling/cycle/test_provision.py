@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from dra_builders.values import claim, container, driver_class, node, pod, request
-from dra_operating.core import LateAtFirst
+from dra_loop.ports import LateAtFirst
 from dra_operating.planning import World, names, pods_of, said
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
@@ -20,15 +20,15 @@ from dra_scheduling.state.assignments import Nominated, Unschedulable
 @pytest.fixture
 def world() -> World:
     world = World()
-    world.add(node_pool(), instance_type())
+    world.put(node_pool(), instance_type())
     return world
 
 
 def test_pods_that_come_together_are_planned_for_together(world: World) -> None:
-    world.add(cpu_pod("a"))
+    world.put(cpu_pod("a"))
     assert world.decide() == Decisions()
     world.now += 0.9
-    world.add(cpu_pod("b"))
+    world.put(cpu_pod("b"))
     assert world.decide() == Decisions()
     world.now += 0.9
     assert world.decide() == Decisions()
@@ -43,7 +43,7 @@ def test_pods_that_come_together_are_planned_for_together(world: World) -> None:
 def test_a_batch_that_never_rests_is_planned_for_all_the_same(world: World) -> None:
     orders: list[NodeClaimOrder] = []
     for second in range(12):
-        world.add(cpu_pod(f"p{second}"))
+        world.put(cpu_pod(f"p{second}"))
         world.decide()
         world.now += 0.9
         orders += world.decide().node_claims
@@ -52,7 +52,7 @@ def test_a_batch_that_never_rests_is_planned_for_all_the_same(world: World) -> N
 
 
 def test_a_waiting_pod_is_told_which_node_claim_it_waits_for(world: World) -> None:
-    world.add(instance_type("small", 4), cpu_pod("a"))
+    world.put(instance_type("small", 4), cpu_pod("a"))
 
     (order,) = world.rest().node_claims
 
@@ -61,7 +61,7 @@ def test_a_waiting_pod_is_told_which_node_claim_it_waits_for(world: World) -> No
 
 
 def test_nominated_pods_know_their_place_in_the_plan(world: World) -> None:
-    world.add(cpu_pod("a", "1"), cpu_pod("b", "4"))
+    world.put(cpu_pod("a", "1"), cpu_pod("b", "4"))
 
     (order,) = world.rest().node_claims
 
@@ -69,7 +69,7 @@ def test_nominated_pods_know_their_place_in_the_plan(world: World) -> None:
 
 
 def test_a_pod_that_no_type_serves_is_told_so_and_makes_no_node(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "1"}), cpu_pod("huge", "100"))
+    world.put(node("n1", allocatable={"cpu": "1"}), cpu_pod("huge", "100"))
 
     plans = world.rest()
 
@@ -80,8 +80,8 @@ def test_a_pod_that_no_type_serves_is_told_so_and_makes_no_node(world: World) ->
 
 
 def test_a_pod_that_nothing_can_help_is_not_planned_for(world: World) -> None:
-    world.add(driver_class(extended_resource_name="example.com/gpu"))
-    world.add(pod("greedy", container(limits={"example.com/gpu": "33"})))
+    world.put(driver_class(extended_resource_name="example.com/gpu"))
+    world.put(pod("greedy", container(limits={"example.com/gpu": "33"})))
 
     plans = world.decide()
 
@@ -89,9 +89,9 @@ def test_a_pod_that_nothing_can_help_is_not_planned_for(world: World) -> None:
 
 
 def test_devices_over_the_limit_of_a_claim_may_come_from_a_device_plugin(world: World) -> None:
-    world.add(driver_class(extended_resource_name="example.com/gpu"))
-    world.add(instance_type("plugged", plugged=64))
-    world.add(pod("greedy", container(limits={"example.com/gpu": "33"})))
+    world.put(driver_class(extended_resource_name="example.com/gpu"))
+    world.put(instance_type("plugged", plugged=64))
+    world.put(pod("greedy", container(limits={"example.com/gpu": "33"})))
 
     (order,) = world.rest().node_claims
 
@@ -100,17 +100,17 @@ def test_devices_over_the_limit_of_a_claim_may_come_from_a_device_plugin(world: 
 
 def test_where_there_is_no_pool_nobody_waits_for_a_plan_until_there_is_one() -> None:
     world = World()
-    world.add(instance_type(), cpu_pod("a"))
+    world.put(instance_type(), cpu_pod("a"))
     assert names(world.decide(), Unschedulable) == ["a"]
-    world.add(node_pool())
+    world.put(node_pool())
 
     assert [pods_of(order) for order in world.rest().node_claims] == [["a"]]
 
 
 def test_a_pod_that_finds_room_meanwhile_needs_no_node(world: World) -> None:
-    world.add(cpu_pod("a"))
+    world.put(cpu_pod("a"))
     world.decide()
-    world.add(node("n1"))
+    world.put(node("n1"))
 
     plans = world.rest()
 
@@ -118,9 +118,9 @@ def test_a_pod_that_finds_room_meanwhile_needs_no_node(world: World) -> None:
 
 
 def test_nothing_is_planned_while_an_order_is_being_written(world: World) -> None:
-    world.add(cpu_pod("a"))
+    world.put(cpu_pod("a"))
     (order,) = world.rest().node_claims
-    world.add(cpu_pod("b"))
+    world.put(cpu_pod("b"))
     assert world.rest() == Decisions()
 
     world.settle(order)
@@ -131,7 +131,7 @@ def test_nothing_is_planned_while_an_order_is_being_written(world: World) -> Non
 
 
 def test_pods_of_an_order_that_could_not_be_written_are_planned_for_again_after_a_pause(world: World) -> None:
-    world.add(cpu_pod("a"))
+    world.put(cpu_pod("a"))
     (order,) = world.rest().node_claims
     world.settle(order, WriteResult.LOST)
     assert world.cluster.inventory.claims == {}
@@ -144,7 +144,7 @@ def test_pods_of_an_order_that_could_not_be_written_are_planned_for_again_after_
 
 def test_an_extension_that_could_not_be_written_leaves_the_node_claim_to_its_pods(world: World) -> None:
     claim = world.nominate("a")
-    world.add(cpu_pod("b"))
+    world.put(cpu_pod("b"))
     (extension,) = world.rest().node_claims
     world.settle(extension, WriteResult.LOST)
 
@@ -154,7 +154,7 @@ def test_an_extension_that_could_not_be_written_leaves_the_node_claim_to_its_pod
 def test_a_restart_plans_for_no_pod_that_has_a_node_claim(world: World) -> None:
     claim = world.nominate("a")
     other = World()
-    other.add(node_pool(), instance_type(), claim, cpu_pod("a"))
+    other.put(node_pool(), instance_type(), claim, cpu_pod("a"))
 
     plans = other.rest()
 
@@ -177,7 +177,7 @@ def test_a_nominated_pod_is_bound_when_its_node_is_initialized(world: World) -> 
     [
         lambda world, claim: world.remove(claim),
         lambda world, claim: world.show(claim, conditions=(Condition(type="Launched", status="False"),)),
-        lambda world, claim: world.add(
+        lambda world, claim: world.put(
             msgspec.structs.replace(
                 claim,
                 metadata=msgspec.structs.replace(claim.metadata, deletion_timestamp="2026-01-01T00:00:00Z"),
@@ -197,7 +197,7 @@ def test_a_pod_whose_node_claim_is_over_gets_another(world: World, end: Callable
 
 
 def test_a_pod_whose_node_claims_cannot_be_launched_waits_longer_each_time(world: World) -> None:
-    world.add(cpu_pod("p"))
+    world.put(cpu_pod("p"))
     refused = (Condition(type="Launched", status="False", reason="InsufficientCapacity"),)
     pauses = []
     told: list[str] = []
@@ -232,7 +232,7 @@ def test_an_old_node_claim_that_names_the_pod_does_not_hide_its_new_one(world: W
 def test_what_is_published_may_be_seen_after_its_node(world: World) -> None:
     claim = world.nominate("a")
     other = cpu_pod("other", "100m")
-    world.add(msgspec.structs.replace(other, spec=msgspec.structs.replace(other.spec, node_name=claim.name)))
+    world.put(msgspec.structs.replace(other, spec=msgspec.structs.replace(other.spec, node_name=claim.name)))
     world.come_up(claim, is_initialized=True, cpu="500m")
     since = world.now
 
@@ -253,7 +253,7 @@ def test_a_node_claim_whose_pod_is_gone_stays(world: World) -> None:
 
 def test_a_trial_tells_what_would_be_made_and_makes_nothing() -> None:
     world = World(is_trial=True)
-    world.add(node_pool(), instance_type(), cpu_pod("a"))
+    world.put(node_pool(), instance_type(), cpu_pod("a"))
 
     plans = world.rest()
 
@@ -264,7 +264,7 @@ def test_a_trial_tells_what_would_be_made_and_makes_nothing() -> None:
 
 def test_a_plan_has_only_so_many_pods_and_the_rest_is_next() -> None:
     world = World(most_pods=2)
-    world.add(node_pool(), instance_type(), *(cpu_pod(f"p{number}") for number in range(3)))
+    world.put(node_pool(), instance_type(), *(cpu_pod(f"p{number}") for number in range(3)))
     world.decide()
 
     (first,) = world.decide().node_claims
@@ -284,7 +284,7 @@ def test_a_plan_that_fails_concerns_its_pod_alone(world: World) -> None:
         whole = msgspec.structs.replace(value.spec.affinity, node_affinity=broken)
         return msgspec.structs.replace(value, spec=msgspec.structs.replace(value.spec, affinity=whole))
 
-    world.add(cpu_pod("a"), poisoned(), cpu_pod("z"))
+    world.put(cpu_pod("a"), poisoned(), cpu_pod("z"))
 
     plans = world.rest()
 
@@ -293,8 +293,8 @@ def test_a_plan_that_fails_concerns_its_pod_alone(world: World) -> None:
 
 def test_a_pod_whose_plan_ran_out_of_time_is_planned_for_again_after_a_while() -> None:
     world = World(deadlines=LateAtFirst(PLAN_LIMIT_SECONDS))
-    world.add(node_pool(), instance_type("gpus", gpus=8), driver_class(), claim("c", request()))
-    world.add(pod("a", claims={"gpu": "c"}))
+    world.put(node_pool(), instance_type("gpus", gpus=8), driver_class(), claim("c", request()))
+    world.put(pod("a", claims={"gpu": "c"}))
     assert "no answer" in said(world.rest())
     assert world.pause() <= REMEMBERED_SECONDS
 
@@ -305,7 +305,7 @@ def test_a_pod_whose_plan_ran_out_of_time_is_planned_for_again_after_a_while() -
 
 
 def test_a_replica_that_does_not_lead_plans_nothing(world: World) -> None:
-    world.add(cpu_pod("a"))
+    world.put(cpu_pod("a"))
     world.decide()
     world.scheduler.observe(LeadershipChanged(is_leading=False), world.now)
 
@@ -314,7 +314,7 @@ def test_a_replica_that_does_not_lead_plans_nothing(world: World) -> None:
 
 def test_nodes_that_come_up_cost_a_look_at_their_own_pods_only() -> None:
     world = World()
-    world.add(node_pool(), instance_type("exact", cpu=8), *(cpu_pod(f"p{number:03}") for number in range(400)))
+    world.put(node_pool(), instance_type("exact", cpu=8), *(cpu_pod(f"p{number:03}") for number in range(400)))
     orders = world.rest().node_claims
     claims = [world.settle(order) for order in orders]
     looked_at = 0
@@ -328,21 +328,21 @@ def test_nodes_that_come_up_cost_a_look_at_their_own_pods_only() -> None:
 
 
 def test_a_pod_without_help_is_planned_for_again_when_something_new_could_be_made(world: World) -> None:
-    world.add(cpu_pod("huge", "100"))
+    world.put(cpu_pod("huge", "100"))
     assert names(world.rest(), Unschedulable) == ["huge"]
 
-    world.add(instance_type("huge", cpu=128))
+    world.put(instance_type("huge", cpu=128))
 
     (order,) = world.rest().node_claims
     assert pods_of(order) == ["huge"]
 
 
 def test_changes_that_follow_each_other_are_one_plan_for_pods_without_help(world: World) -> None:
-    world.add(cpu_pod("huge", "100"))
+    world.put(cpu_pod("huge", "100"))
     world.rest()
     plans = world.reporter.plans
     for number in range(5):
-        world.add(instance_type(f"other-{number}", cpu=4))
+        world.put(instance_type(f"other-{number}", cpu=4))
         world.decide()
 
     world.rest()
@@ -351,9 +351,9 @@ def test_changes_that_follow_each_other_are_one_plan_for_pods_without_help(world
 
 
 def test_a_pod_without_help_is_told_the_same_until_something_new_could_be_made(world: World) -> None:
-    world.add(cpu_pod("huge", "100"))
+    world.put(cpu_pod("huge", "100"))
     before = said(world.rest())
-    world.add(node("n1", allocatable={"cpu": "1"}))
+    world.put(node("n1", allocatable={"cpu": "1"}))
 
     after = said(world.decide())
 

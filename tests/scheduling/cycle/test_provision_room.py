@@ -14,7 +14,7 @@ from dra_scheduling.state.assignments import Assignment
 @pytest.fixture
 def world() -> World:
     world = World()
-    world.add(node_pool(), instance_type())
+    world.put(node_pool(), instance_type())
     return world
 
 
@@ -25,7 +25,7 @@ def leaving(name: str, when: str) -> Pod:
 
 
 def test_a_pod_waits_for_room_that_is_about_to_be_free(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "4"}), leaving("old", "2026-01-01T00:00:30Z"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), leaving("old", "2026-01-01T00:00:30Z"), cpu_pod("a", "4"))
 
     plans = world.rest()
 
@@ -35,7 +35,7 @@ def test_a_pod_waits_for_room_that_is_about_to_be_free(world: World) -> None:
 
 
 def test_a_pod_does_not_wait_for_one_that_hangs_while_it_ends(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "4"}), leaving("hung", "2025-12-31T23:00:00Z"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), leaving("hung", "2025-12-31T23:00:00Z"), cpu_pod("a", "4"))
 
     (order,) = world.rest().node_claims
 
@@ -43,9 +43,9 @@ def test_a_pod_does_not_wait_for_one_that_hangs_while_it_ends(world: World) -> N
 
 
 def test_room_that_a_pod_waits_for_is_not_promised_to_another(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:05:00Z"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:05:00Z"), cpu_pod("a", "4"))
     world.rest()
-    world.add(cpu_pod("b", "4"))
+    world.put(cpu_pod("b", "4"))
 
     (order,) = world.rest().node_claims
 
@@ -53,7 +53,7 @@ def test_room_that_a_pod_waits_for_is_not_promised_to_another(world: World) -> N
 
 
 def test_a_pod_waits_only_so_long_for_room_that_does_not_come(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:00:01Z"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:00:01Z"), cpu_pod("a", "4"))
     assert world.rest().node_claims == ()
     world.now += OVERDUE_SECONDS + 2
 
@@ -63,14 +63,14 @@ def test_a_pod_waits_only_so_long_for_room_that_does_not_come(world: World) -> N
 
 
 def test_a_node_is_the_pods_that_it_was_made_for_before_its_node_claim_names_it(world: World) -> None:
-    world.add(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:00:30Z"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), leaving("going", "2026-01-01T00:00:30Z"), cpu_pod("a", "4"))
     world.rest()
-    world.add(cpu_pod("b", "4"))
+    world.put(cpu_pod("b", "4"))
     (order,) = world.rest().node_claims
     claim = world.show(world.settle(order), provider_id="machine")
     labels = POOL_LABEL | {"karpenter.sh/initialized": "true"}
     come = node(claim.name, labels=labels, allocatable={"cpu": "4"})
-    world.add(msgspec.structs.replace(come, spec=NodeSpec(provider_id="machine")))
+    world.put(msgspec.structs.replace(come, spec=NodeSpec(provider_id="machine")))
 
     placed = [one for one in world.rest().outcomes if isinstance(one, Assignment)]
 

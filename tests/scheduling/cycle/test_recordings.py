@@ -7,15 +7,15 @@ import pytest
 from dra_builders.values import claim, devices, driver_class, node, pod, request, resource_slice
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_operating.recording import START, Chance, RecordedWorld
+from dra_loop.bare_loop import START
+from dra_operating.recording import Chance, RecordedWorld
 from dra_operating.supply import cpu_pod
 from dra_scheduling.allocation.deadline import IsLate
-from dra_scheduling.cycle.events import DecideDuration
+from dra_scheduling.cycle.events import DecideDuration, ObjectChanged
 from dra_scheduling.cycle.record import InvalidRecordingError, decisions_in_bytes
 from dra_scheduling.cycle.replay import replay, with_decisions_of_now
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import read
-from dra_simulator.launch.simulated_api import SimulatedApi
 
 TURNS = 150
 SECRET = "do-not-tell"  # noqa: S105  it stands for one
@@ -90,9 +90,9 @@ class Clock:
 @pytest.mark.parametrize("questions", range(6))
 def test_a_search_that_the_clock_has_ended_is_recorded_as_such_and_ends_there_again(questions: int) -> None:
     world = RecordedWorld(deadlines=Clock(questions))
-    world.add(driver_class(), *(node(f"n{number}") for number in range(3)))
-    world.add(*(resource_slice(f"s{number}", devices(1), node=f"n{number}") for number in range(3)))
-    world.add(claim("c", request(count=1)), pod("p", claims={"gpu": "c"}))
+    world.put(driver_class(), *(node(f"n{number}") for number in range(3)))
+    world.put(*(resource_slice(f"s{number}", devices(1), node=f"n{number}") for number in range(3)))
+    world.put(claim("c", request(count=1)), pod("p", claims={"gpu": "c"}))
     made = world.decide()
 
     found = replay(world.sink.files[0])
@@ -121,9 +121,9 @@ def test_nothing_of_the_environment_and_commands_of_a_pod_is_recorded() -> None:
         },
         "spec": {"schedulerName": "dra-scheduler", "containers": [container]},
     }
-    world.add(read(raw), node("n1"))
+    world.put(read(raw), node("n1"))
     world.decide()
-    world.add(cpu_pod("other"))
+    world.put(cpu_pod("other"))
 
     texts = [b"".join(lines).decode() for lines in world.sink.files]
 
@@ -138,7 +138,7 @@ def test_a_look_at_nodes_that_took_long_is_replayed_with_its_pause() -> None:
     for _ in range(20):
         world.now += 1.0
         world.decide()
-        world.loop.observe(DecideDuration(0.7), world.now)
+        world.observe(DecideDuration(0.7))
 
     assert replay(world.sink.files[0]).divergence is None
 
@@ -193,8 +193,8 @@ def test_decisions_that_are_meant_can_be_taken_over() -> None:
 
 def test_what_cannot_be_recorded_ends_the_recording_and_not_the_scheduling() -> None:
     world = RecordedWorld()
-    world.add(Node(metadata=None))  # type: ignore[arg-type]
-    world.add(node("n1"), cpu_pod("p"))
+    world.observe(ObjectChanged(Node(metadata=None)))  # type: ignore[arg-type]
+    world.put(node("n1"), cpu_pod("p"))
 
     assert [one.node for one in world.decide().assignments] == ["n1"]
     assert len(world.sink.errors) == 1
@@ -207,7 +207,7 @@ def test_promises_are_recorded_and_simulated_with_the_configured_gpu() -> None:
     made = world.scheduler.decide(world.now)
 
     ((recorded,),) = json.loads(decisions_in_bytes(made, world.scheduler.settings.gpu))["promises"]
-    simulated = SimulatedApi(world.scheduler, world.now).write_request(made.promises[0].members[0])
+    simulated = world.api.write_request(made.promises[0].members[0])
 
     assert recorded["spec"]["receivedGPU"]["count"] == 1
     assert simulated.spec.received_gpu is not None

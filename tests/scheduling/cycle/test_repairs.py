@@ -140,7 +140,7 @@ def is_deleted(rack):
 
 
 def is_drained(rack):
-    node = rack.objects[Node, "n1"]
+    node = rack.find(Node, "n1")
     rack.put(replace(node, spec=replace(node.spec, unschedulable=True)))
     rack.terminates("m1")
 
@@ -148,17 +148,17 @@ def is_drained(rack):
 def is_deleted_and_then_loses_its_node(rack):
     rack.terminates("m1")
     rack.run()
-    rack.remove(Node, "n1")
+    rack.drop(Node, "n1")
 
 
 def loses_its_device(rack):
-    rack.remove(ResourceSlice, "n1")
+    rack.drop(ResourceSlice, "n1")
     rack.terminates("m1")
 
 
 LOSSES = {
     "NoExecute": lambda rack: rack.put(rule("NoExecute")),
-    "node gone": lambda rack: rack.remove(Node, "n1"),
+    "node gone": lambda rack: rack.drop(Node, "n1"),
     **{
         one.__name__: one
         for one in (
@@ -243,7 +243,7 @@ def test_a_spare_that_turns_faulty_is_exchanged(restart):
 def test_members_that_are_lost_together_get_their_spares_together(restart):
     said = world({"m2": MEMBER | {"queue": "own", "runs": "n1"}}, "1:a 2:a 1:a 1:a", own=3)
     rack = Rack(merged(said, {"groups": {"g": {"min": 3}}}), restart)
-    rack.remove(Node, "n1")
+    rack.drop(Node, "n1")
     rack.arrives("rival", RIVAL)
     rack.step(5)
     assert (sorted(rack.held), rack.placed) == (["n2", "n3"], {})
@@ -295,7 +295,7 @@ def never_returns(rack):
 
 
 def loses_its_group(rack):
-    rack.remove(PodGroup, "g")
+    rack.drop(PodGroup, "g")
 
 
 def is_scaled_down(rack):
@@ -306,7 +306,7 @@ def is_scaled_down(rack):
 @pytest.mark.parametrize("is_spare_free", [True, False])
 def test_nothing_is_left_of_a_repair_that_is_not_needed(happens, is_spare_free):
     rack = Rack(world({} if is_spare_free else {"x": OF_OTHERS}), settings=replace(SETTINGS, staleness_seconds=-1))
-    rack.remove(Node, "n1")
+    rack.drop(Node, "n1")
     rack.step()
     rack.ends("m1")
     rack.step()
@@ -322,7 +322,7 @@ def test_the_spare_is_free_again_if_the_taint_goes_before_the_member(restart):
     rack.put(rule("NoExecute"))
     rack.arrives("rival", RIVAL)
     rack.step(2)
-    rack.remove(DeviceTaintRule, "xid-n1")
+    rack.drop(DeviceTaintRule, "xid-n1")
     rack.step()
     assert (rack.placed, rack.held) == ({"rival": "n2"}, [])
 

@@ -14,12 +14,8 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.pod_refusals import present_class
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
-from dra_scheduling.cycle.reserve import ReserveState
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
-from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.holds import RESERVATION
 from dra_scheduling.model.pods import Node, Pod, PodCondition
 from dra_scheduling.wire import read, write
@@ -48,7 +44,7 @@ class Waiting(VictimWorld):
         start = with_times({"nodes": {"a": {"gpus": 2}, "b": {"gpus": 2}}, **world}, NOW)
         settings = SchedulerSettings(staleness_seconds=-1, reservation_seconds=world.get("seconds", 900))
         super().__init__(objects_of(start), settings)
-        self.restart, self.started = restart, {}
+        self._restart, self.started = restart, {}
         self.wait(0)
 
     @property
@@ -61,34 +57,22 @@ class Waiting(VictimWorld):
             self.run()
             for name, node in self.placed.items():
                 self.started[name] = node
-                self.bind(self.requests[name])
+                self.carry_out(self.requests[name])
             if (due := self.scheduler.next_time()) is None or due > end:
                 break
             self.now = max(self.now, due)
         self.now = end
 
-    def end(self, name):
-        self.remove(Pod, name)
-        for kind, claim in list(self.objects):
-            if kind is ResourceClaim and claim.rpartition("-")[0] == name:
-                self.remove(kind, claim)
-
     def replace_scheduler(self):
-        old = self.scheduler
-        if self.restart == "replayed":
-            state = replace(old.state, reserve=json.decode(json.encode(old.state.reserve), type=ReserveState))
-            self.scheduler = Scheduler(old.settings, reporter=self, objects=self.objects.values(), state=state)
-        elif self.restart == "stored" and self.reserved:
-            self.start_anew(old.settings)
+        if self._restart == "replayed":
+            self.resume()
+        elif self._restart == "stored" and self.reserved:
+            self.start_anew(self.settings)
             self.wait(0)
 
     def start_anew(self, settings):
-        book = self.scheduler.cluster
-        stored = [read(write(book.stored_holds.hold_set(node))) for node in book.holds.nodes]
-        self.scheduler = Scheduler(settings, reporter=self)
-        for one in (*stored, *map(self.with_condition, self.objects.values())):
-            self.scheduler.observe(ObjectChanged(one), self.now)
-        self.scheduler.observe(LeadershipChanged(is_leading=True), self.now)
+        self.settings = settings
+        self.restart([*self.hold_sets(), *map(self.with_condition, self.objects)])
 
     def with_condition(self, one):
         is_refused = isinstance(one, Pod) and not one.spec.node_name and one.metadata.name in self.says
@@ -97,12 +81,11 @@ class Waiting(VictimWorld):
     def take(self, step):
         self.started, self.victims = {}, []
         self.put(*objects(with_times(step.get("add") or step.get("change") or {}, self.now)))
-        for name in step.get("end", ()):
-            self.end(name)
+        self.ends(*step.get("end", ()))
         for name in step.get("delete", ()):
-            self.remove(Pod, name)
+            self.drop(Pod, name)
         if "remove" in step:
-            self.remove(Node, step["remove"])
+            self.drop(Node, step["remove"])
         self.wait(60 * step.get("wait", 0) or 2)
 
 
@@ -131,7 +114,7 @@ def test_a_new_leader_ends_a_stored_reservation_that_is_of_no_use(why):
     world.wait(900)
     assert world.reserved
     if why == "the job is gone":
-        del world.objects[Pod, "big"]
+        del world.api.objects[Pod, world.find(Pod, "big").key]
     world.start_anew(replace(world.scheduler.settings, reservation_seconds=900 if why == "the job is gone" else -1))
     world.wait(0)
     assert (world.reserved, world.scheduler.cluster.stored_holds.take_outdated()) == ({}, {"b": None})
@@ -177,7 +160,7 @@ def test_no_large_job_starves_and_no_reservation_leaks(seed):
     for tick in range(40):
         for name in [name for name, end in ends.items() if end <= tick]:
             del ends[name]
-            world.end(name)
+            world.ends(name)
         pods = {f"s{tick}x{n}": {"gpus": 1, **dice.choice(kinds)} for n in range(3 if tick < 30 else 0)}
         groups = {}
         if tick in {3, 15}:

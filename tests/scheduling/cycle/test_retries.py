@@ -10,26 +10,15 @@ from dra_builders.values import (
     driver_class,
     node,
     request,
-    reserved_for,
     resource_slice,
     templated_pod,
 )
-from dra_operating.core import CountingReporter, pause
+from dra_loop.loop import Loop
+from dra_loop.ports import CountingReporter
 from dra_operating.supply import instance_type, node_pool
-from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.cycle.decisions import NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.events import (
-    BindRequestWrite,
-    LeadershipChanged,
-    NodeClaimWrite,
-    ObjectChanged,
-    ObjectRemoved,
-    WriteResult,
-)
+from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject
 
 PODS = 40
@@ -37,59 +26,33 @@ APART = 0.1
 """Seconds between two pods."""
 
 
-class Server:
+class Server(Loop):
     """Tells a scheduler core what an API server would, in its order, and counts looks at pods."""
 
     def __init__(self, *, makes_nodes: bool = False) -> None:
-        self.now = 1_767_225_600.0
         self.looks = Counter[str]()
         self.nodes = Counter[str]()
         self.orders: list[NodeClaimOrder] = []
         self.reporter = CountingReporter()
         settings = SchedulerSettings(plan=PlanSettings() if makes_nodes else None)
-        self.core = Scheduler(settings, reporter=self.reporter)
-        self.cluster = self.core.cluster
-        self.core.observe(LeadershipChanged(is_leading=True), self.now)
+        super().__init__((), settings, reporter=self.reporter)
         self.show(driver_class())
 
     def show(self, *values: KubernetesObject) -> None:
         for value in values:
-            self.core.observe(ObjectChanged(value), self.now)
+            self.put(value)
             self.settle()
 
     def settle(self) -> None:
         """Let everything be decided that can be, and carried out."""
-        while not pause(self.core, self.now):
-            plans = self.core.decide(self.now)
+        for plans in self.due():
             self.looks.update(one.pod.metadata.name for one in plans.outcomes)
-            for outcome in plans.outcomes:
-                self.carry_out(outcome)
+            for one in plans.assignments:
+                self.nodes[one.node] += 1
+                self.bind(one)
             for order in plans.node_claims:
-                self.write(order)
-
-    def carry_out(self, outcome: Assignment | PodCondition) -> None:
-        if not isinstance(outcome, Assignment):
-            return
-        pod = outcome.pod
-        self.nodes[outcome.node] += 1
-        self.core.observe(BindRequestWrite(pod.key, pod.metadata.uid, WriteResult.DONE), self.now)
-        made = bind_request(outcome)
-        self.core.observe(ObjectChanged(made), self.now)
-        for key, given in zip(outcome.claim_keys, outcome.claims, strict=True):
-            known = self.cluster.claims.get(key)
-            assert known is not None
-            status = msgspec.structs.replace(
-                known.status, allocation=given.allocation, reserved_for=(reserved_for(pod),)
-            )
-            self.core.observe(ObjectChanged(msgspec.structs.replace(known, status=status)), self.now)
-        bound = msgspec.structs.replace(pod, spec=msgspec.structs.replace(pod.spec, node_name=outcome.node))
-        self.core.observe(ObjectChanged(bound), self.now)
-        self.core.observe(ObjectRemoved(made), self.now)
-
-    def write(self, order: NodeClaimOrder) -> None:
-        self.orders.append(order)
-        self.core.observe(ObjectChanged(order.claim), self.now)
-        self.core.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self.now)
+                self.orders.append(order)
+                self.write_node_claim(order.claim)
 
     def create(self, name: str) -> None:
         """A pod, then the claim that is made for it, then its name in the pod."""
@@ -134,7 +97,7 @@ def test_pods_that_nodes_are_made_for_are_looked_at_again_for_their_own_nodes_on
     server.show(node_pool(), instance_type(cpu=64, gpus=8))
     for number in range(PODS):
         server.create(f"p{number}")
-    while (seconds := pause(server.core, server.now)) < 30:
+    while (seconds := server.pause()) < 30:
         server.now += seconds
         server.settle()
 

@@ -38,10 +38,10 @@ def partitions(**amounts: str) -> tuple[ResourceSlice, ResourceSlice]:
 def test_a_device_draws_what_it_drew_when_it_was_taken(loop: str, later: dict[str, str], placed: list[str]) -> None:
     objects = (driver_class(), node("n1"), HELD, *partitions(**later))
     world = World()
-    world.add(*partitions(taken="60Gi"), *objects)
+    world.put(*partitions(taken="60Gi"), *objects)
     if loop == "restored":
-        world.restore(*objects)
+        world.resume()
 
-    world.add(claim("wanted", request()), pod("new", claims={"gpu": "wanted"}))
+    world.put(claim("wanted", request()), pod("new", claims={"gpu": "wanted"}))
 
     assert names(world.rest(), Assignment) == placed

@@ -18,7 +18,7 @@ PODS = 6
 
 def world_of(*objects: object) -> World:
     world = World()
-    world.add(*objects, *(cpu_pod(f"p{number}") for number in range(PODS)))  # type: ignore[arg-type]
+    world.put(*objects, *(cpu_pod(f"p{number}") for number in range(PODS)))  # type: ignore[arg-type]
     return world
 
 
@@ -44,7 +44,7 @@ def test_pods_are_decided_in_as_many_calls_as_the_steps_demand_and_alike(steps: 
 def test_a_pod_that_comes_between_two_calls_is_decided_in_its_turn() -> None:
     world = world_of(node("n1"))
     world.scheduler.decide(world.now, 1)
-    world.add(urgent(cpu_pod("urgent")))
+    world.put(urgent(cpu_pod("urgent")))
 
     (first, *_) = in_steps(world.scheduler, world.now, 1)
 

@@ -59,13 +59,13 @@ def holding(name: str) -> tuple[Pod, KubernetesObject]:
 
 
 def told(world: World, values: Iterable[KubernetesObject]) -> str:
-    world.add(*values)
+    world.put(*values)
     return said(world.rest())
 
 
 def test_a_refused_pod_waits_for_room_that_begins_to_be_free() -> None:
     world = World()
-    world.add(*small_pool(), node("n1", allocatable={"cpu": "4"}), running("old"))
+    world.put(*small_pool(), node("n1", allocatable={"cpu": "4"}), running("old"))
     assert "no new node" in told(world, [cpu_pod("a", "4")])
 
     assert told(world, [leaving(running("old"))]) == TO_COME
@@ -76,7 +76,7 @@ def test_a_refused_pod_waits_for_room_that_begins_to_be_free() -> None:
 def test_a_refused_pod_waits_for_a_device_that_begins_to_be_free() -> None:
     world = World()
     old, held = holding("old")
-    world.add(*small_pool(), driver_class(), node("n1"), resource_slice("s1", devices(1), node="n1"), old, held)
+    world.put(*small_pool(), driver_class(), node("n1"), resource_slice("s1", devices(1), node="n1"), old, held)
     assert "no new node" in told(world, with_device("a"))
 
     assert told(world, [leaving(old)]) == TO_COME
@@ -87,24 +87,24 @@ def test_who_leaves_a_node_that_could_not_help_wakes_nobody() -> None:
     slices = resource_slice("s1", devices(1), node="n1")
     old, held = holding("old")
     plain = running("plain", on="n2")
-    world.add(*small_pool(), driver_class(), node("n1"), node("n2"), slices, old, held, plain)
+    world.put(*small_pool(), driver_class(), node("n1"), node("n2"), slices, old, held, plain)
     assert "no new node" in told(world, with_device("a"))
     before = world.reporter.decisions
 
-    world.add(leaving(plain))
+    world.put(leaving(plain))
 
     assert (world.rest().outcomes, world.reporter.decisions) == ((), before)
 
 
 def test_while_many_pods_leave_who_waits_is_looked_at_once_in_a_while() -> None:
     world = World()
-    world.add(*small_pool(), node("n1", allocatable={"cpu": "4"}))
-    world.add(*(running(f"old-{number}", "100m") for number in range(ROLLING)))
+    world.put(*small_pool(), node("n1", allocatable={"cpu": "4"}))
+    world.put(*(running(f"old-{number}", "100m") for number in range(ROLLING)))
     assert "no new node" in told(world, [cpu_pod("a", "4")])
     before, began = world.reporter.decisions, world.now
 
     for number in range(ROLLING):
-        world.add(leaving(running(f"old-{number}", "100m")))
+        world.put(leaving(running(f"old-{number}", "100m")))
         world.now += 0.5
         while not world.pause():
             world.decide()
@@ -115,11 +115,11 @@ def test_while_many_pods_leave_who_waits_is_looked_at_once_in_a_while() -> None:
 
 def test_without_node_pools_a_pod_is_looked_at_when_others_have_left_and_not_when_they_begin_to() -> None:
     world = World()
-    world.add(node("n1", allocatable={"cpu": "4"}), running("old"), cpu_pod("a", "4"))
+    world.put(node("n1", allocatable={"cpu": "4"}), running("old"), cpu_pod("a", "4"))
     world.rest()
     before = world.reporter.decisions
 
-    world.add(leaving(running("old")))
+    world.put(leaving(running("old")))
     assert (world.rest().outcomes, world.reporter.decisions) == ((), before)
 
     world.remove(running("old"))

@@ -47,7 +47,7 @@ class Starting(RestartedWorld):
         placed = self.placed
         for name in placed:
             self.reports(name, "False", "Pending")
-            self.bind(self.requests[name])
+            self.carry_out(self.requests[name])
         self.starts(*placed)
         return sorted(placed.values())
 
@@ -60,7 +60,7 @@ class Starting(RestartedWorld):
 
     @property
     def records(self):
-        return [one for one in self.objects.values() if isinstance(one, EvictionRecord) and one.spec.readiness]
+        return [one for one in self.objects if isinstance(one, EvictionRecord) and one.spec.readiness]
 
 
 @pytest.mark.parametrize("other", ["True", "False"], ids=["ready", "waiting for it"])
@@ -119,7 +119,7 @@ def test_a_gang_that_was_ready_once_stays_even_with_other_pods(restart):
     gang.step(2)
     assert gang.binds()
     assert gang.step(1000) == []
-    gang.remove(PodGroup, "g")
+    gang.drop(PodGroup, "g")
     gang.step(2)
     assert gang.records == []
 
@@ -147,7 +147,7 @@ def test_deleting_the_record_ends_back_off_and_avoidance(restart):
     gang.step(300)
     gang.replaces(("m0", "m1"), ("n0", "n1"))
     gang.step(5)
-    gang.remove(EvictionRecord, gang.records[0].metadata.name)
+    gang.drop(EvictionRecord, gang.records[0].metadata.name)
     gang.step(2)
     assert gang.binds() == ["a", "b"]
 

@@ -36,10 +36,10 @@ OBJECTS = (node_pool(), instance_type(gpus=2), driver_class(extended_resource_na
 
 def restarted(seconds: float = SECONDS) -> World:
     world = World(republish_seconds=seconds)
-    world.add(*OBJECTS, *published("old"))
+    world.put(*OBJECTS, *published("old"))
     for one in published("old"):
         world.remove(one)
-    world.add(gpu_pod("a"))
+    world.put(gpu_pod("a"))
     return world
 
 
@@ -49,10 +49,10 @@ def test_a_pod_waits_for_the_node_until_its_pool_is_complete_again(generation: i
     first, last = published("new", generation=generation)
     assert said(world.rest()).endswith(f"the node has published no ResourceSlices; {WAITING}")
 
-    world.add(first)
+    world.put(first)
     assert WAITING in said(world.rest())
 
-    world.add(last)
+    world.put(last)
     assert names(world.rest(), Assignment) == ["a"]
     assert world.scheduler.state.vanished_pools == ()
 
@@ -61,7 +61,7 @@ def test_a_later_pod_that_the_node_would_not_serve_gets_a_new_one() -> None:
     world = restarted()
     world.rest()
 
-    world.add(gpu_pod("b"))
+    world.put(gpu_pod("b"))
     decisions = world.rest()
 
     assert ([pods_of(order) for order in decisions.node_claims], decisions.assignments) == ([["b"]], ())
@@ -70,7 +70,7 @@ def test_a_later_pod_that_the_node_would_not_serve_gets_a_new_one() -> None:
 def test_the_wait_ends_in_time_even_after_a_snapshot() -> None:
     world = restarted()
     end = world.now + SECONDS
-    world.restore(*OBJECTS, gpu_pod("a"))
+    world.resume()
     assert WAITING in said(world.rest())
     assert world.scheduler.next_time() == end
 
@@ -99,7 +99,7 @@ def test_a_timeout_of_zero_waits_for_nothing() -> None:
 
 def test_a_slice_of_an_old_generation_is_not_expected_back() -> None:
     world = World(republish_seconds=SECONDS)
-    world.add(*OBJECTS, *published("old"), *published("new", generation=2))
+    world.put(*OBJECTS, *published("old"), *published("new", generation=2))
 
     world.remove(published("old")[0])
 
@@ -108,9 +108,9 @@ def test_a_slice_of_an_old_generation_is_not_expected_back() -> None:
 
 def test_a_plan_does_not_lose_a_slice_that_came_back_in_another_pool() -> None:
     world = restarted()
-    world.add(resource_slice("old-0", devices(1), pool="renamed", node="n1"))
+    world.put(resource_slice("old-0", devices(1), pool="renamed", node="n1"))
     world.rest()
 
-    world.add(pod("small", container(limits={GPU: "1"})))
+    world.put(pod("small", container(limits={GPU: "1"})))
 
     assert names(world.rest(), Assignment) == ["small"]

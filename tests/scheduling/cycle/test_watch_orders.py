@@ -28,10 +28,10 @@ def test_an_older_pod_that_waits_for_other_room_does_not_take_the_node(order):
     world = World()
     going = cpu_pod("going", "4")
     meta = replace(going.metadata, deletion_timestamp="2026-01-01T00:05:00Z")
-    world.add(replace(going, metadata=meta, spec=replace(going.spec, node_name="n1")))
-    world.add(node_pool(), instance_type(), node("n1", allocatable={"cpu": "4"}), cpu_pod("older", "4"))
+    world.put(replace(going, metadata=meta, spec=replace(going.spec, node_name="n1")))
+    world.put(node_pool(), instance_type(), node("n1", allocatable={"cpu": "4"}), cpu_pod("older", "4"))
     world.rest()
-    world.add(cpu_pod("younger", "4"))
+    world.put(cpu_pod("younger", "4"))
     (made,) = world.rest().node_claims
     claim = world.settle(made)
     owner = OwnerReference(api_version="karpenter.sh/v1", kind="NodeClaim", name=claim.name, uid=claim.metadata.uid)
@@ -48,7 +48,7 @@ def test_an_older_pod_that_waits_for_other_room_does_not_take_the_node(order):
     }
     outcomes = []
     for name in order:
-        world.add(events[name])
+        world.put(events[name])
         outcomes += world.decide().outcomes
 
     assert [(one.pod.metadata.name, one.node) for one in outcomes if isinstance(one, Assignment)] == [

@@ -8,12 +8,10 @@ from msgspec.structs import replace
 from dra_builders.karpenter import GPU, STUCK, their_claim, their_pool
 from dra_builders.values import devices, driver_class, resource_slice
 from dra_builders.worlds import manifests
-from dra_operating.core import ToldCore
+from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.left_pods import CHANCE_SECONDS, LONGEST_SECONDS
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.ids import ObjectKey
@@ -49,49 +47,36 @@ def objects(**world):
     return [read(one) for one in manifests({"pools": {}, **world})]
 
 
-class Beside(ToldCore):
+class Beside(Loop):
     """The loop in one mode. The API server stores its NodeClaims and the reasons of its pods."""
 
     def __init__(self, mode, **world):
         self.creates = mode in {"own", "karpenter"}
-        self.settings = SchedulerSettings(
+        settings = SchedulerSettings(
             node_class_groups=frozenset({OWN_GROUP}) if self.creates else None,
             delegates=mode == "karpenter",
             plan=None if mode == "gate" else PlanSettings(is_trial=mode == "plan", minds_karpenter=self.creates),
         )
-        self.stored, self.reasons, self.pools, self.bound = {}, [], [], []
-        super().__init__(Scheduler(self.settings), now=1_767_225_600.0)
-        self.add(*objects(**BASE | world))
-
-    def add(self, *values):
-        self.stored |= {(type(one), key_of(one)): one for one in values}
-        super().add(*values)
-
-    def restart(self):
-        super().__init__(Scheduler(self.settings), self.now)
-        self.add(*self.stored.values())
+        self.reasons, self.pools, self.bound = [], [], []
+        super().__init__((), settings)
+        self.put(*objects(**BASE | world))
 
     def run(self, seconds):
-        end = self.now + seconds
-        while self.now + self.pause() <= end:
-            self.now += self.pause()
-            made = self.scheduler.decide(self.now)
+        for made in self.due(seconds):
             self.bound += [one.node for one in made.assignments]
             for order in made.node_claims:
                 self.pools.append(order.claim.metadata.labels["karpenter.sh/nodepool"])
-                self.add(order.claim)
-                self.scheduler.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self.now)
+                self.write_node_claim(order.claim)
             for told in (*made.conditions, *(one for order in made.node_claims for one in order.nominated)):
                 if not isinstance(told, Waiting):
                     self._show(told.pod, reason_beside_karpenter(self.scheduler.cluster, told, creates=self.creates))
-        self.now = end
         return self
 
     def _show(self, pod, reason):
         if self.reasons[-1:] != [reason]:
             self.reasons.append(reason)
         condition = PodCondition(type="PodScheduled", status="False", reason=reason)
-        self.add(replace(pod, status=replace(pod.status, conditions=(condition,))))
+        self.put(replace(pod, status=replace(pod.status, conditions=(condition,))))
 
 
 @pytest.mark.parametrize(
@@ -135,7 +120,7 @@ def test_a_pod_is_left_to_karpenter_in_a_cluster_without_nodes():
 @pytest.mark.parametrize("restarts", [False, True])
 def test_a_left_pod_is_taken_back_once_karpenter_has_made_nothing_for_it(restarts):
     world = Beside("own", pools=FULL, **PODS["plain"]).run(2)
-    world.add(*objects(pools=BOTH))
+    world.put(*objects(pools=BOTH))
     if restarts:
         world.restart()
 
@@ -155,7 +140,7 @@ def test_a_left_pod_is_taken_back_once_karpenter_has_made_nothing_for_it(restart
 )
 def test_a_left_pod_gets_no_node_of_ours_while_karpenter_may_bring_one(claim, is_awaited):
     world = Beside("own", pools=FULL, **PODS["plain"]).run(2)
-    world.add(*objects(pools=BOTH, nodeclaims={"k": claim}))
+    world.put(*objects(pools=BOTH, nodeclaims={"k": claim}))
 
     assert world.run(LONGEST_SECONDS - 10).pools == ([] if is_awaited else ["ours"])
     assert world.run(30).pools == ["ours"]
@@ -164,18 +149,18 @@ def test_a_left_pod_gets_no_node_of_ours_while_karpenter_may_bring_one(claim, is
 def test_a_pod_that_no_pool_of_karpenter_suits_is_taken_back_at_once():
     tainted = {"theirs": their_pool(taints=["other:NoSchedule"])}
     world = Beside("own", pools=FULL | tainted, **PODS["plain"]).run(2)
-    world.add(*objects(pools=BOTH | tainted))
+    world.put(*objects(pools=BOTH | tainted))
 
     assert world.run(8).pools == ["ours"]
 
 
 def test_a_pod_that_was_taken_back_is_not_left_again_when_its_launch_fails():
     world = Beside("own", pools=FULL, **PODS["plain"]).run(2)
-    world.add(*objects(pools=BOTH))
+    world.put(*objects(pools=BOTH))
     for _ in range(3):
         *_, claim = world.run(60).scheduler.cluster.inventory.claims.values()
         failed = Condition("Launched", "False", "InsufficientCapacity")
-        world.add(replace(claim, status=replace(claim.status, conditions=(failed,))))
+        world.put(replace(claim, status=replace(claim.status, conditions=(failed,))))
 
     assert (world.run(60).reasons, len(world.pools)) == (["Unschedulable", "WaitingForNode"], 4)
 
@@ -191,10 +176,10 @@ def stuck(requests=None, condition=STUCK, **said):
 @pytest.mark.parametrize("mode", ["own", "karpenter", "plan", "gate"])
 def test_a_node_that_karpenter_never_initializes_takes_its_pod_when_the_driver_has_published(mode):
     world = Beside(mode, pools=THEIRS, types={}, **stuck(), **PODS["extended"]).run(5)
-    world.add(resource_slice("nic", devices(1), driver="b", node="n"))
+    world.put(resource_slice("nic", devices(1), driver="b", node="n"))
     assert world.run(5).bound == []
 
-    world.add(resource_slice("gpus", devices(2), driver="a", node="n"))
+    world.put(resource_slice("gpus", devices(2), driver="a", node="n"))
 
     assert world.run(5).bound == ["n"]
 

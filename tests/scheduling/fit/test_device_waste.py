@@ -7,10 +7,9 @@ import pytest
 from dra_builders.shorthand import merged
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
-from dra_operating.core import ToldCore
+from dra_loop.loop import Loop
 from dra_scheduling.cluster.plugin_results import node_scores
 from dra_scheduling.cluster.pod_refusals import present_class
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 
 FILE = load_yaml(Path(__file__).with_name("device_waste.yaml").read_text())
@@ -23,12 +22,12 @@ CASES = [
 
 @pytest.mark.parametrize(("case", "pod"), CASES)
 def test_a_pod_goes_where_it_wastes_least(case, pod) -> None:
-    core = ToldCore(Scheduler(SchedulerSettings(profile=case.get("profile", "pack"))), now=0.0)
+    core = Loop((), SchedulerSettings(profile=case.get("profile", "pack")), now=0.0)
     cluster = core.scheduler.cluster
-    core.add(*objects_of(merged(FILE["base"], case["world"])))
+    core.put(*objects_of(merged(FILE["base"], case["world"])))
     assert not core.scheduler.decide(core.now).assignments
     *claims, new = objects({"pods": {"new": {"memory": 0, **pod}}})
-    core.add(*claims, new)
+    core.put(*claims, new)
 
     scores = node_scores(cluster, present_class(cluster, new))
 

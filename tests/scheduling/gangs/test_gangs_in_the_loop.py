@@ -9,12 +9,11 @@ from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_operating.core import ToldCore
+from dra_loop.loop import Loop
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.group_reports import group_report
 from dra_scheduling.cycle.queue import SAFETY_NET
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
@@ -24,10 +23,10 @@ from dra_scheduling.state.assignments import Assignment
 PAIR = {"groups": {"g": {"min": 2, "required": "rack"}}, "pods": {"p": members("2x1")}}
 
 
-class World(ToldCore):
+class World(Loop):
     def __init__(self, *worlds: Json, cycle_pods: int = 100) -> None:
-        super().__init__(Scheduler(SchedulerSettings(cycle_pods=cycle_pods)), now=100.0)
-        self.add(*objects_of(*worlds))
+        super().__init__((), SchedulerSettings(cycle_pods=cycle_pods), 100.0)
+        self.put(*objects_of(*worlds))
 
     def decide(self) -> Decisions:
         self.now += 5
@@ -51,9 +50,9 @@ def test_a_gang_starts_with_the_last_thing_that_it_needs_in_any_order() -> None:
     for *first, last in permutations(objects(nodes, PAIR)):
         world = World()
         for value in first:
-            world.add(value)
+            world.put(value)
             assert world.groups() == []
-        world.add(last)
+        world.put(last)
         assert world.groups() == [["p-00", "p-01"]]
         assert world.decide().is_empty
 
@@ -77,10 +76,10 @@ def test_the_surplus_does_not_stand_in_for_a_minimum_that_failed(written: int) -
     world = World(racks("8:a"), {**PAIR, "pods": {"p": members("4x1")}})
     first, second, *surplus = world.decide().assignments
 
-    world.add(failed(first), failed(second), *map(bind_request, surplus[:written]))
+    world.put(failed(first), failed(second), *map(bind_request, surplus[:written]))
     assert world.reasons() == ["GangBeingBound"] * 2
 
-    world.add(*map(failed, surplus))
+    world.put(*map(failed, surplus))
     assert world.groups() == [["p-00", "p-01"], ["p-02"], ["p-03"]]
 
 
@@ -102,10 +101,10 @@ def test_a_lower_minimum_lets_a_gang_start() -> None:
     """U24 of kube-scheduler's tables. Here a higher minimum gives a turn too, so that the reason stays true."""
     world = World(racks("1:a"), PAIR)
     assert world.reasons() == ["GangDoesNotFit"] * 2
-    world.add(*objects({"groups": {"g": {"min": 3}}}))
+    world.put(*objects({"groups": {"g": {"min": 3}}}))
     assert world.reasons() == ["GangIncomplete"] * 2
 
-    world.add(*objects({"groups": {"g": {"min": 1}}}))
+    world.put(*objects({"groups": {"g": {"min": 1}}}))
 
     assert world.groups() == [["p-00"]]
 
@@ -114,7 +113,7 @@ def test_a_group_has_the_priority_of_its_class_or_else_of_its_pods() -> None:
     world = World({"groups": {"g": {"spec": {"priorityClassName": "high"}}}, "pods": {"p": members({"priority": 7})}})
     high, jobs = PriorityClass(ObjectMeta(name="high"), 100), world.scheduler.cluster.jobs
 
-    world.add(high)
+    world.put(high)
     assert [(job.priority, job.is_preemptible) for job in jobs] == [(100, False)]
     world.remove(high)
     assert [(job.priority, job.is_preemptible) for job in jobs] == [(7, True)]
@@ -126,10 +125,10 @@ def half(request: pytest.FixtureRequest) -> tuple[World, Assignment]:
     world = World(racks("3:a 3:b"), PAIR)
     first, second = world.decide().assignments
     if request.param == "one bind failed":
-        world.add(failed(second))
+        world.put(failed(second))
     else:
         world = World(racks("3:a 3:b"), PAIR)
-    world.add(bind_request(first))
+    world.put(bind_request(first))
     assert world.reasons() == ["GangBeingBound"]
     return world, first
 
@@ -137,7 +136,7 @@ def half(request: pytest.FixtureRequest) -> tuple[World, Assignment]:
 def test_half_a_gang_that_is_undone_is_decided_again_as_a_whole(half: tuple[World, Assignment]) -> None:
     world, first = half
 
-    world.add(failed(first))
+    world.put(failed(first))
 
     assert not world.scheduler.decide(world.now).assignments
     assert world.groups() == [["p-00", "p-01"]]
@@ -146,7 +145,7 @@ def test_half_a_gang_that_is_undone_is_decided_again_as_a_whole(half: tuple[Worl
 def test_half_a_gang_that_is_bound_is_completed_in_its_rack(half: tuple[World, Assignment]) -> None:
     world, first = half
 
-    world.add(*objects(racks("3:a 1:b")), replace(first.pod, spec=replace(first.pod.spec, node_name=first.node)))
+    world.put(*objects(racks("3:a 1:b")), replace(first.pod, spec=replace(first.pod.spec, node_name=first.node)))
 
     assert [(one.node, one.gang, one.follows) for one in world.decide().assignments] == [("n0", (), "")]
 
@@ -169,7 +168,7 @@ def test_fifty_failed_tries_of_a_gang_leave_nothing_behind() -> None:
 def test_a_group_that_backs_off_names_the_member_that_failed() -> None:
     world = World(racks("2:a"), PAIR)
     first, second = map(failed, world.decide().assignments)
-    world.add(first, replace(second, status=replace(second.status, reason="denied")))
+    world.put(first, replace(second, status=replace(second.status, reason="denied")))
 
     (job,) = world.scheduler.cluster.jobs
     found = group_report(world.scheduler.cluster, job, {}).scheduled

@@ -70,9 +70,9 @@ class Life:
         self.world.put(value)
 
     def remove(self, kind, name):
-        if (kind, name) in self.world.objects:
-            self.grouper.remove(self.world.objects[kind, name])
-            self.world.remove(kind, name)
+        if self.world.find(kind, name):
+            self.grouper.remove(self.world.find(kind, name))
+            self.world.drop(kind, name)
 
     def play(self, step):
         if "edit" in step:
@@ -95,9 +95,9 @@ class Life:
         self.world.run(12)
         placed = self.world.placed
         for name, node in placed.items():
-            pod = self.world.objects[Pod, name]
+            pod = self.world.find(Pod, name)
             self.put(replace(pod, spec=replace(pod.spec, node_name=node)))
-            self.world.remove(BindRequest, name)
+            self.world.drop(BindRequest, name)
         self.world.run(2)
         return " ".join(sorted(placed))
 
@@ -105,7 +105,7 @@ class Life:
         for key in {*self.grouper.groups, *self.grouper.stored_groups}:
             group = self.grouper.group(key)
             if group is None:
-                stored, text = self.world.objects[PodGroup, key.name], self.grouper.description_without_pods(key)
+                stored, text = self.world.find(PodGroup, key.name), self.grouper.description_without_pods(key)
                 group = replace(stored, metadata=replace(stored.metadata, annotations={DESCRIPTION_ANNOTATION: text}))
             self.grouper.set_stored(JobKey(*group.key), group)
             self.world.put(group)
@@ -145,7 +145,7 @@ def test_a_job_follows_its_workload_and_not_the_order_of_events(case):
     for number, step in enumerate(case["steps"]):
         life.play(step)
         found = stage_in(life.world.scheduler.cluster.jobs)
-        objects = list(life.world.objects.values())
+        objects = life.world.objects
         for seed in range(4):
             fresh = Cluster()
             for value in random.Random(seed).sample(objects, len(objects)):
@@ -159,7 +159,7 @@ def test_a_job_follows_its_workload_and_not_the_order_of_events(case):
 
 def only_pod(life, step):
     life.play(step)
-    (pod,) = (one for one in life.world.objects.values() if isinstance(one, Pod))
+    (pod,) = (one for one in life.world.objects if isinstance(one, Pod))
     return pod
 
 
@@ -291,7 +291,7 @@ def test_a_running_pod_stays_a_member_when_its_job_is_deleted():
 def test_a_group_without_a_description_has_the_minimum_of_its_spec_and_a_bad_one_is_named():
     life = Life(CASES["initializers finish, and their pods go"])
     life.play({"jobs": {"data-0": {}}, "pods": {"pending": "data-0-0"}})
-    group, jobs = life.world.objects[PodGroup, "pg-w-w"], life.world.scheduler.cluster.jobs
+    group, jobs = life.world.find(PodGroup, "pg-w-w"), life.world.scheduler.cluster.jobs
 
     life.world.put(replace(group, metadata=replace(group.metadata, annotations={})))
     assert stage_in(jobs)["tree"] == "2(data:1(1) model:1(1) node:1(2))"

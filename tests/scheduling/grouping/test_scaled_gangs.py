@@ -42,7 +42,7 @@ def test_only_a_pod_that_the_owner_wants_is_lost(kind, steps, left):
         if isinstance(step, int):
             world.put(owner(kind, step))
         else:
-            world.remove(Pod, step)
+            world.drop(Pod, step)
     world.run(5)
     world.run(200)
-    assert {name for one, name in world.objects if one is Pod and name not in world.stranded} == set(left.split())
+    assert {one.key.name for one in world.pods} - set(world.stranded) == set(left.split())

@@ -2,7 +2,6 @@
 
 from pathlib import Path
 
-import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -10,13 +9,12 @@ from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import NOW, VictimWorld
+from dra_loop.loop import Loop
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.group_reports import group_report, pod_group_status
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.cycle.stale_gangs import StaleState
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
@@ -47,47 +45,31 @@ def owner_of(case: Json) -> Json:
     return {"apiVersion": version, "kind": case["owner"], "name": "o", "uid": "o", "controller": True}
 
 
-class StalePlay:
+class StalePlay(Loop):
     """A loop with one group, whose status is written as the operator would."""
 
     def __init__(self, case: Json) -> None:
-        self.settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(case.get("mode", "on"))))
-        self.loop, self.rest = Scheduler(self.settings), list(objects({"nodes": {"n": {}}}))
+        settings = SchedulerSettings(eviction=EvictionSettings(mode=EvictionMode(case.get("mode", "on"))))
+        rest = list(objects({"nodes": {"n": {}}}))
         if case.get("owner") == "Job":
             metadata = {"name": "o", "namespace": "default", "uid": "o"}
-            self.rest.append(read({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {}}))
+            rest.append(read({"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": {}}))
         (self.group,) = objects({"groups": {"g": case["group"]}})
         running = [name for name in case["pods"] if name not in case.get("later", "")]
-        self._start([event(case, name, "Running").value for name in running], 0)
+        super().__init__([*(event(case, name, "Running").value for name in running), *rest, self.group], settings, 0)
 
-    def edit(self, said: Json, now: float) -> None:
+    def edit(self, said: Json) -> None:
         (edited,) = objects({"groups": {"g": said}})
         self.group = replace(edited, status=self.group.status)
-        self.loop.observe(ObjectChanged(self.group), now)
+        self.put(self.group)
 
-    def write_status(self, now: float) -> None:
-        cluster = self.loop.cluster
+    def write_status(self) -> None:
+        cluster = self.cluster
         report = group_report(cluster, cluster.jobs.get(JobKey(*self.group.key)), {})
-        status = pod_group_status(report, self.group.status, time_of(now))
+        status = pod_group_status(report, self.group.status, time_of(self.now))
         if status != self.group.status:
             self.group = replace(self.group, status=status)
-            self.loop.observe(ObjectChanged(self.group), now)
-
-    def resume(self, now: float) -> None:
-        stale = msgspec.json.decode(msgspec.json.encode(self.loop.state.stale), type=StaleState)
-        state = replace(self.loop.state, stale=stale)
-        pods = self.loop.cluster.placements.pods.values()
-        self.loop = Scheduler(self.settings, objects=[*self.rest, self.group, *pods], state=state)
-
-    def restart(self, now: float) -> None:
-        pods = list(self.loop.cluster.placements.pods.values())
-        self.loop = Scheduler(self.settings)
-        self._start(pods, now)
-
-    def _start(self, pods: list[Pod], now: float) -> None:
-        for value in (*pods, *self.rest, self.group):
-            self.loop.observe(ObjectChanged(value), now)
-        self.loop.observe(LeadershipChanged(is_leading=True), now)
+            self.put(self.group)
 
 
 @pytest.mark.parametrize("interruption", ["resume", "restart"])
@@ -96,23 +78,25 @@ def test_a_stale_gang_is_evicted_after_its_grace_period(case: Json, interruption
     play, evicted = StalePlay(case), {}
 
     for now in (*range(200), *range(200, case.get("until", 0), 10)):
+        play.now = now
         if now == INTERRUPTED_AT:
-            getattr(play, interruption)(now)
+            getattr(play, interruption)()
         for name, what in case.get("then", {}).get(now, {}).items():
             if name == "g":
-                play.edit(what, now)
+                play.edit(what)
             else:
-                play.loop.observe(event(case, name, what), now)
-        due = play.loop.next_time()
-        for gang in play.loop.decide(now).stale if due is not None and due <= now else ():
+                change = event(case, name, what)
+                (play.remove if isinstance(change, ObjectRemoved) else play.put)(change.value)
+        due = play.scheduler.next_time()
+        for gang in play.scheduler.decide(now).stale if due is not None and due <= now else ():
             evicted[now] = " ".join(pod.key.name for pod in gang.pods)
             for pod in () if case.get("stay") else gang.pods:
-                play.loop.observe(ObjectRemoved(pod), now)
+                play.remove(pod)
         if now < INTERRUPTED_AT:
-            play.write_status(now)
+            play.write_status()
 
     assert evicted == case.get(f"after a {interruption}", case["evicted"])
-    assert play.loop.next_time() is None or play.loop.backlog.waiting
+    assert play.scheduler.next_time() is None or play.scheduler.backlog.waiting
 
 
 @pytest.mark.parametrize("policy", ["PreemptLowerPriority", "Never"])
@@ -121,13 +105,13 @@ def test_a_gang_stays_while_a_terminating_pod_frees_the_place_of_its_replacement
     member = {"group": "g", "spec": {"preemptionPolicy": policy}}
     pods = {"peer": {"runs": "a"}, "old": {**member, "runs": "a"}, "new": member}
     world = VictimWorld(objects_of({"nodes": {"a": {"cpu": 2}}, "groups": {"g": {"min": 2}}, "pods": pods}))
-    peer = world.objects[Pod, "peer"]
+    peer = world.find(Pod, "peer")
     before = [*world.run(), *world.run(seconds)] if seconds else []
 
     world.put(replace(peer, metadata=replace(peer.metadata, deletion_timestamp=time_of(world.now + 180))))
 
     assert not any(one.stale for one in (*before, *world.run(2), *world.run(2), *world.run(170)))
-    world.remove(Pod, "peer")
+    world.drop(Pod, "peer")
     assert [one.pod.key.name for decided in world.run(1) for one in decided.assignments] == ["new"]
     assert world.victims == []
 
@@ -161,7 +145,7 @@ def test_a_gang_stays_while_victims_make_room_for_its_replacement() -> None:
     assert not any(one.stale for one in (*world.run(), *world.run(100)))
     assert world.victims == ["slow"]
 
-    world.remove(Pod, "new")
+    world.drop(Pod, "new")
     assert any(one.stale for one in world.run(10))
 
 

@@ -26,7 +26,7 @@ class Cloud:
         raw = {"metadata": {"name": "t"}, "spec": {"offerings": offerings, "capacity": {"cpu": 8}, **spec}}
         self.kind = read_as(InstanceType, raw)
         self.world = World()
-        self.world.add(node_pool(), self.kind, cpu_pod("p"))
+        self.world.put(node_pool(), self.kind, cpu_pod("p"))
         self.told: list[str] = []
         self.notices = []
 
@@ -39,7 +39,7 @@ class Cloud:
         claim = world.settle(*made.node_claims)
         labels = claim.metadata.labels | chosen(claim, [expand(self.kind)]).labels
         claim = replace(claim, metadata=replace(claim.metadata, labels=labels, creation_timestamp=time_of(world.now)))
-        world.add(claim)
+        world.put(claim)
         return claim
 
     def answer(self, claim: NodeClaim, status: str) -> NodeClaim:
@@ -78,7 +78,7 @@ class Cloud:
             launch_failure_message=step.message,
         )
         self.kind = replace(self.kind, status=status)
-        self.world.add(self.kind)
+        self.world.put(self.kind)
 
 
 @pytest.mark.parametrize(("status", "spec"), [("False", {}), ("Unknown", {}), ("Unknown", {"launchTimeout": "45m"})])
@@ -142,7 +142,7 @@ def test_only_a_machine_that_was_asked_for_after_the_failure_ends_the_row():
 def test_a_failed_machine_that_never_goes_does_not_block_its_offering_for_ever():
     cloud = Cloud()
     stuck = cloud.answer(cloud.ordered(), "False")
-    cloud.world.add(replace(stuck, metadata=replace(stuck.metadata, deletion_timestamp=time_of(cloud.world.now))))
+    cloud.world.put(replace(stuck, metadata=replace(stuck.metadata, deletion_timestamp=time_of(cloud.world.now))))
 
     second = cloud.ordered()
     cloud.world.now += 300

@@ -194,11 +194,11 @@ def test_no_node_of_ours_is_replaced_by_one_of_karpenter(pools: Json, made: list
 def test_the_next_plan_waits_for_the_back_off_of_a_launch_that_karpenter_has_ended() -> None:
     world = World(delegates=True)
     objects = manifests({"pools": {"k": POOL}, "types": {"t": GPU}, "pods": {"p": POD}})
-    world.add(*map(read, (*standard_classes(), *objects)))
+    world.put(*map(read, (*standard_classes(), *objects)))
     (order,) = world.rest().node_claims
     claim, ended = world.settle(order), world.now
 
-    world.add(replace(claim, metadata=replace(claim.metadata, deletion_timestamp=SOON)))
+    world.put(replace(claim, metadata=replace(claim.metadata, deletion_timestamp=SOON)))
     world.remove(claim)
 
     while not world.decide().node_claims:

@@ -10,12 +10,12 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import SHORT, standard_classes
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
+from dra_loop.loop import Loop
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.events import LeadershipChanged, NodeClaimWrite, ObjectChanged, WriteResult
+from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
@@ -31,41 +31,32 @@ class Server(Cluster):
 
     def __init__(self, world: Json, most_pods: int = 2) -> None:
         super().__init__()
-        self.now = seconds_of(NOW)
-        self.seen: list[KubernetesObject] = list(map(read, standard_classes()))
         self.made: dict[str, NodeClaim] = {}
         self.bound: dict[str, str] = {}
         self.told: dict[str, str] = {}
         self.victims: list[str] = []
-        self.settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
-        self.restart()
+        settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
+        self.loop = Loop(map(read, standard_classes()), settings, seconds_of(NOW))
         self.play = Play()
         self.play.cluster = self
         self.play.add(BASE | world)
         self.wait()
 
-    def restart(self) -> None:
-        self.loop = Scheduler(self.settings)
-        for value in self.seen:
-            self.loop.observe(ObjectChanged(value), self.now)
-        self.loop.observe(LeadershipChanged(is_leading=True), self.now)
-
     def apply(self, value: KubernetesObject) -> ClusterEvent:
-        self.seen.append(value)
-        self.loop.observe(ObjectChanged(value), self.now)
+        self.loop.put(value)
         return super().apply(value)
 
     def wait(self) -> None:
         for _ in range(30):
-            self.now += 1
-            decided = self.loop.decide(self.now)
+            self.loop.now += 1
+            decided = self.loop.decide()
             self.told |= {one.pod.metadata.name: one.message for one in decided.conditions}
             self.bound |= {one.pod.metadata.name: one.node for group in decided.bind_groups for one in group.members}
             self.victims += sorted(one.key.name for one in decided.victims)
             for order in decided.node_claims:
                 self.made[order.claim.name] = order.claim
                 self.apply(order.claim)
-                self.loop.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE), self.now)
+                self.loop.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE))
 
     def launch(self, claim: NodeClaim) -> None:
         labels = {one.key: one.values[0] for one in claim.spec.requirements if one.operator == "In"}
@@ -106,7 +97,7 @@ def test_members_wait_for_the_last_node_also_after_a_restart() -> None:
     first, second, last = server.made.values()
 
     server.launch(first)
-    server.restart()
+    server.loop.restart()
     server.launch(second)
     assert (server.bound, len(server.made)) == ({}, 3)
     assert server.told["p-00"] == "waits until all nodes planned for PodGroup default/g are ready"
@@ -133,7 +124,7 @@ def test_a_backlog_gets_the_first_nodes_of_a_gang_only_if_the_last_never_comes(s
     first, second, last = server.made.values()
     server.play.add({"pods": {"small": {"wants": ["r"], "count": 3}}, "pools": {"default": {"limits": {"cpu": 1}}}})
     server.launch(first)
-    server.restart()
+    server.loop.restart()
     server.launch(second)
     assert "on 2: held for PodGroup default/g" in server.told["small-00"]
 
@@ -165,7 +156,7 @@ def test_an_explanation_finds_the_held_nodes_without_the_loop() -> None:
     cluster.gang_nodes.update({})
     (pod,) = (one for one in cluster.placements.pods.values() if one.key.name == "small")
 
-    (nodes,) = explain_with_supply(cluster, pod, time_of(server.now)).nodes
+    (nodes,) = explain_with_supply(cluster, pod, time_of(server.loop.now)).nodes
 
     assert "held for PodGroup default/g" in nodes.view.refusals[0].message
 
@@ -180,7 +171,7 @@ def test_nobody_is_evicted_for_a_gang_before_all_its_new_nodes_are_there(is_laun
 
     server.launch(first)
     if restarts:
-        server.restart()
+        server.loop.restart()
         server.wait()
     assert not server.victims
     if is_launched:

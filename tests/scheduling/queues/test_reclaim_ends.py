@@ -50,7 +50,7 @@ def test_a_job_reclaims_as_soon_as_a_rival_gives_up() -> None:
     world = ReplacingWorld(line_world("6 | a; b; c | a1-6=1 | b1=3 c1=3"))
     assert world.first_answer() == "- > -"
 
-    world.remove(Pod, "c1-0")
+    world.drop(Pod, "c1-0")
 
     assert world.first_answer() == "a4 a5 a6 > b1"
 

@@ -7,8 +7,6 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import LeadershipChanged
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.eviction_records import EvictionRecord
@@ -35,14 +33,8 @@ def wait(world, seconds):
         world.run(1)
 
 
-def restart(world):
-    world.scheduler = Scheduler(world.scheduler.settings, reporter=world)
-    world.put(*list(world.objects.values()))
-    world.scheduler.observe(LeadershipChanged(is_leading=True), world.now)
-
-
 def records(world):
-    return [one for one in world.objects.values() if isinstance(one, EvictionRecord)]
+    return [one for one in world.objects if isinstance(one, EvictionRecord)]
 
 
 def promised_gang(kind="gang", **more):
@@ -55,25 +47,25 @@ def promised_gang(kind="gang", **more):
 
 
 def delete_preemptor(world):
-    world.remove(Pod, "h")
-    world.remove(BindRequest, "h")
+    world.drop(Pod, "h")
+    world.drop(BindRequest, "h")
 
 
 @pytest.mark.parametrize("kind", GROUPS)
 @pytest.mark.parametrize("restarts_after", range(4))
 def test_a_gang_is_finished_when_its_preemptor_is_deleted(kind, restarts_after):
     world = promised_gang(kind)
-    for number, step in enumerate((lambda: None, lambda: world.remove(Pod, "k"), lambda: delete_preemptor(world))):
+    for number, step in enumerate((lambda: None, lambda: world.drop(Pod, "k"), lambda: delete_preemptor(world))):
         step()
         if number == restarts_after:
-            restart(world)
+            world.restart()
     wait(world, 6)
     assert world.stranded == ["l", "m"]
 
-    world.remove(Pod, "l")
+    world.drop(Pod, "l")
     wait(world, 15)
     assert world.stranded == ["l", "m", "m"]
-    world.remove(Pod, "m")
+    world.drop(Pod, "m")
     wait(world, 2)
     assert not records(world)
 
@@ -83,17 +75,17 @@ def test_a_gang_is_finished_when_an_eviction_crosses_the_placement_of_its_preemp
     add(world, nodes={"b": {"cpu": 3}})
     assert world.placed == {"h": "b"}
     wait(world, 2)
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
     wait(world, 4)
     assert world.stranded == ["l", "m"]
 
 
 def test_a_promise_whose_record_was_never_written_is_taken_over():
     world = promised_gang()
-    world.remove(EvictionRecord, records(world)[0].metadata.name)
-    restart(world)
+    world.drop(EvictionRecord, records(world)[0].metadata.name)
+    world.restart()
     world.run()
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
     delete_preemptor(world)
     wait(world, 6)
     assert world.stranded == ["l", "m"]
@@ -106,14 +98,14 @@ def test_a_gang_of_which_nobody_was_evicted_stays(phase):
     delete_preemptor(world)
     wait(world, 6)
     assert not records(world)
-    world.remove(Pod, "l")
+    world.drop(Pod, "l")
     wait(world, 30)
     assert not world.stranded
 
 
 def test_a_gang_that_is_whole_again_stays():
     world = promised_gang()
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
     delete_preemptor(world)
     add(world, pods={"new": {"group": "g"}})
     wait(world, 30)
@@ -122,7 +114,7 @@ def test_a_gang_that_is_whole_again_stays():
 
 def test_the_rest_of_a_gang_goes_as_its_budget_allows():
     world = promised_gang(budgets={"b": 3})
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
     add(world, budgets={"b": 0})
     delete_preemptor(world)
     wait(world, 6)
@@ -192,11 +184,11 @@ class Loop:
         while not world.victims:
             world.run(10)
         minutes = round((world.now - start) / 60)
-        world.remove(Pod, world.victims.pop())
+        world.drop(Pod, world.victims.pop())
         delete_preemptor(world)
         world.run(1)
         if self._restarts:
-            restart(world)
+            world.restart()
         return minutes
 
 
@@ -261,10 +253,10 @@ def test_a_gang_that_keeps_going_stale_is_spared_too():
     for number in range(4):
         member = {"runs": "a", "group": "g", "started": NOW - world.now}
         add(world, pods={f"lost{number}": member, f"left{number}": member})
-        world.remove(Pod, f"lost{number}")
+        world.drop(Pod, f"lost{number}")
         wait(world, 62)
         for name in world.stranded[number:]:
-            world.remove(Pod, name)
+            world.drop(Pod, name)
         wait(world, 2)
 
     assert world.stranded == ["left0", "left1", "left2"]

@@ -61,7 +61,7 @@ def test_a_member_keeps_the_claim_until_it_is_gone(other: Json) -> None:
     world = started(other=other)
     add(world, new=NEEDS_B)
     assert not world.releases
-    world.remove(Pod, "other")
+    world.drop(Pod, "other")
     world.run(300 if "spec" in other else 0)
     world.finish_releases()
     assert world.placed["new"] == "b"
@@ -70,7 +70,7 @@ def test_a_member_keeps_the_claim_until_it_is_gone(other: Json) -> None:
 def test_a_promised_member_keeps_the_claim() -> None:
     world = started(old=OLD, low={"runs": "a", "cpu": 3}, promised={**MEMBER, "cpu": 2})
     assert world.victims == ["low"]
-    world.remove(Pod, "old")
+    world.drop(Pod, "old")
     add(world, new=NEEDS_B)
     world.finish_evictions()
     world.run(1)
@@ -80,7 +80,7 @@ def test_a_promised_member_keeps_the_claim() -> None:
 @pytest.mark.parametrize(("pod", "node"), [(NEEDS_B, "b"), (PREEMPTOR, "a")])
 def test_a_force_deleted_member_keeps_the_claim_for_its_cool_down(pod: Json, node: str) -> None:
     world = started(old=RUNNING, new=pod)
-    world.remove(Pod, "old")
+    world.drop(Pod, "old")
     world.run(29)
     assert not world.releases
     world.run(1)
@@ -90,8 +90,8 @@ def test_a_force_deleted_member_keeps_the_claim_for_its_cool_down(pod: Json, nod
 
 def test_the_cool_down_outlasts_the_claim() -> None:
     world = started(old=RUNNING)
-    world.remove(Pod, "old")
-    world.remove(ResourceClaim, "c")
+    world.drop(Pod, "old")
+    world.drop(ResourceClaim, "c")
     add(world, h=PREEMPTOR)
     assert "cool-down" in world.says["h"]
 
@@ -100,7 +100,7 @@ def test_a_replacement_does_not_return_to_promised_devices_even_after_a_restart(
     world = started(old=OLD, h=PREEMPTOR)
     assert not world.releases
     world.finish_evictions()
-    world = VictimWorld(list(world.objects.values()))
+    world = VictimWorld(world.objects)
     add(world, new=MEMBER)
     assert "was evicted for another job" in world.says["new"]
     world.finish_releases()

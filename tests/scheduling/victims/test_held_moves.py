@@ -6,7 +6,6 @@ from dra_builders.manifests import HOSTNAME
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.pods import Pod
 
 
@@ -24,11 +23,10 @@ def world(request: pytest.FixtureRequest, resource: str) -> VictimWorld:
     found.run()
     assert found.victims == ["l"]
     if request.param == "restarted":
-        found = VictimWorld(list(found.objects.values()))
+        found = VictimWorld(found.objects)
         found.victims = ["l"]
     elif request.param == "replayed":
-        before = found.scheduler
-        found.scheduler = Scheduler(before.settings, objects=found.objects.values(), state=before.state)
+        found.resume()
     found.put(*objects_of({"pods": {"rival": {resource: 2}}}))
     found.run()
     return found
@@ -51,14 +49,14 @@ def test_without_a_replacement_the_place_is_free_again_in_time(world: VictimWorl
 
 
 def test_the_place_is_free_at_once_if_the_victim_stays(world: VictimWorld) -> None:
-    world.remove(Pod, "h")
+    world.drop(Pod, "h")
     world.run()
     assert not world.scheduler.state.moves
 
 
 def test_the_place_is_free_for_the_very_next_search(world: VictimWorld, resource: str) -> None:
-    world.remove(Pod, "h")
-    world.remove(Pod, "rival")
+    world.drop(Pod, "h")
+    world.drop(Pod, "rival")
     world.put(*objects_of({"pods": {"again": {resource: 3}}}))
     assert [one.name for one in world.run()[0].victims] == ["l"]
     assert len(world.scheduler.state.moves) == 1

@@ -4,40 +4,27 @@ import os
 from random import Random
 
 import pytest
-from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
-from dra_builders.values import reserved_for
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.vain_evictions import SHORT_RUN_SECONDS
-from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claims import ResourceClaimStatus
-from dra_scheduling.model.ids import ObjectKey
 
 WORLDS = int(os.environ.get("DRA_LOOP_WORLDS", "25"))
 
 
 def bind(world: VictimWorld) -> None:
-    cluster = world.scheduler.cluster
-    for name, node in world.placed.items():
-        pod, claim = cluster.pod(ObjectKey("default", name)), cluster.claims.get(ObjectKey("default", f"{name}-gpu"))
-        assert pod is not None
-        assert claim is not None
-        allocation = world.requests[name].spec.resource_claim_allocations[0].allocation
-        assert all(len(cluster.ledger.holders(one.device_id)) == 1 for one in allocation.devices.results)
-        world.put(replace(claim, status=ResourceClaimStatus(allocation=allocation, reserved_for=(reserved_for(pod),))))
-        world.put(replace(pod, spec=replace(pod.spec, node_name=node)))
-        world.remove(BindRequest, name)
+    for request in map(world.requests.get, world.placed):
+        results = request.spec.resource_claim_allocations[0].allocation.devices.results
+        assert all(len(world.cluster.ledger.holders(one.device_id)) == 1 for one in results)
+        world.carry_out(request)
 
 
 def cycle(world: VictimWorld, pods: Json) -> list[str]:
     """Decide, bind, and replace the victims; return them. A scheduler without caches must promise the same."""
-    lived = world.scheduler
-    fresh = Scheduler(lived.settings, objects=world.objects.values(), state=lived.state)
+    fresh = world.heir()
     for first in world.run(20)[:1]:
-        assert fresh.decide(world.now).promises == first.promises
+        assert fresh.scheduler.decide(world.now).promises == first.promises
     bind(world)
     world.finish_evictions()
     victims, world.victims = sorted(set(world.victims)), []

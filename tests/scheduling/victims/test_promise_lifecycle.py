@@ -8,7 +8,6 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import BindRequestWrite, NodeClaimWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim
@@ -37,11 +36,11 @@ def add(world: VictimWorld, **more: Json) -> None:
 
 def test_the_pod_is_placed_when_the_claim_lets_go_and_nobody_else_before() -> None:
     world = decided(ONE)
-    world.remove(Pod, "l")
+    world.drop(Pod, "l")
     for number in range(8):
         add(world, pods={"a-rival": HIGH}, nodes={f"empty-{number}": {}})
     assert not world.placed
-    world.remove(ResourceClaim, "l-gpu")
+    world.drop(ResourceClaim, "l-gpu")
     world.run()
     assert (world.placed, world.victims) == ({"h": "a"}, ["l"])
 
@@ -50,7 +49,7 @@ def test_the_pod_is_placed_when_the_claim_lets_go_and_nobody_else_before() -> No
 @pytest.mark.parametrize("start", [ONE, GANG], ids=["pod", "gang"])
 def test_after_a_restart_the_promises_hold(start: Json, direction: int) -> None:
     before = decided(start)
-    world = VictimWorld([*before.objects.values(), *objects_of({"pods": {"a-rival": HIGH}})][::direction])
+    world = VictimWorld([*before.objects, *objects_of({"pods": {"a-rival": HIGH}})][::direction])
     world.run(30)
     assert (world.requests, world.victims) == (before.requests, [])
     world.victims = before.victims
@@ -61,8 +60,8 @@ def test_after_a_restart_the_promises_hold(start: Json, direction: int) -> None:
 
 def test_a_restart_between_the_writes_of_a_gang_leads_to_a_whole_promise() -> None:
     before = decided(GANG)
-    before.remove(BindRequest, "i")
-    world = VictimWorld(list(before.objects.values()))
+    before.drop(BindRequest, "i")
+    world = VictimWorld(before.objects)
     world.run()
     assert sorted(world.requests) == ["h", "i"]
 
@@ -88,7 +87,7 @@ def test_a_pod_whose_promised_node_refuses_it_for_good_looks_for_other_victims(c
 
 def test_a_promise_ends_with_its_node() -> None:
     world = decided(ONE)
-    world.remove(Node, "a")
+    world.drop(Node, "a")
     world.run()
     assert (world.requests, world.in_vain) == ({}, 0)
 
@@ -114,12 +113,12 @@ def test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backof
 def test_a_gang_that_is_half_evicted_gets_no_new_member_unless_the_rest_stays() -> None:
     member = {**LOW, "group": "g"}
     world = decided({**GANG, "pods": {"k": member, "l": member, "h": {**HIGH, "gpus": 2}}})
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
 
     add(world, nodes={"b": {"gpus": 1}}, pods={"new": {"gpus": 1, "group": "g"}})
     assert (world.placed, world.says["new"]) == ({}, "PodGroup default/g is being evicted")
 
-    world.remove(Pod, "h")
+    world.drop(Pod, "h")
     world.run(2)
     assert world.placed == {"new": "b"}
 
@@ -127,7 +126,7 @@ def test_a_gang_that_is_half_evicted_gets_no_new_member_unless_the_rest_stays() 
 def test_a_pod_that_has_failed_has_no_promise_also_after_a_restart() -> None:
     world = decided(ONE)
     add(world, pods={"h": {**HIGH, "phase": "Failed"}})
-    for one in (world, VictimWorld(list(world.objects.values()))):
+    for one in (world, VictimWorld(world.objects)):
         assert not one.scheduler.cluster.placements.promised()
 
 
@@ -218,7 +217,7 @@ def test_a_search_that_runs_out_of_steps_goes_on_where_it_stopped_also_from_a_sn
     world = VictimWorld(objects, settings)
     world.run()
     assert "no victims found in 3000 steps" in world.says["h"]
-    world.scheduler = Scheduler(settings, objects=objects, state=world.scheduler.state)
+    world.resume()
     world.run(1)
     assert world.victims == ["x-n29"]
 
@@ -231,7 +230,7 @@ def test_an_optional_subgroup_that_loses_a_member_loses_its_promises() -> None:
     world.run()
     assert sorted(world.requests) == ["h", "i"]
 
-    world.remove(Pod, "i")
+    world.drop(Pod, "i")
     world.run(2)
 
     assert "h" not in world.requests
@@ -266,8 +265,7 @@ def test_a_refused_victim_is_named_and_tried_ever_more_rarely_and_before_all_oth
     world = decided({**GANG, "nodes": nodes, "pods": pods})
     for pause in (10, 20, 40):
         refuse(world, "l")
-        before = world.scheduler
-        world.scheduler = Scheduler(before.settings, objects=world.objects.values(), state=before.state)
+        world.resume()
         world.run(pause - 1)
         assert not world.victims
         assert "refused the eviction of default/l: 403 no" in world.says["h"]
@@ -305,7 +303,7 @@ def test_a_promise_stays_until_the_whole_victim_is_evicted_although_the_pod_fits
     member = {"runs": "a", "group" if "groups" in group else "in": "g"}
     world = decided({**group, "nodes": {"a": {"cpu": 2}}, "pods": {"k": member, "l": member, "h": {"priority": 9}}})
     assert world.victims == ["k", "l"]
-    world.remove(Pod, "k")
+    world.drop(Pod, "k")
     world.run(5)
     assert not world.placed
     add(world, pods={"l": {**member, "deleting": True}})
@@ -325,8 +323,8 @@ def with_a_late_small_subgroup(pod: str) -> VictimWorld:
         }
     )
     add(world, pods={pod: {**HIGH, "in": "small"}})
-    world.remove(Pod, "k")
-    world.remove(ResourceClaim, "k-gpu")
+    world.drop(Pod, "k")
+    world.drop(ResourceClaim, "k-gpu")
     world.run(2)
     return world
 

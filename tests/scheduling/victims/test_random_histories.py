@@ -61,7 +61,7 @@ class History:
         self.occupants = Occupants(self.world.scheduler.cluster)
 
     def all_of(self, kind: type[T]) -> list[T]:
-        return [one for one in self.world.objects.values() if isinstance(one, kind)]
+        return [one for one in self.world.objects if isinstance(one, kind)]
 
     def pods(self) -> dict[str, Pod]:
         return {one.metadata.name: one for one in self.all_of(Pod)}
@@ -77,7 +77,7 @@ class History:
     def bind(self) -> None:
         for request in self.decisions():
             if request.spec.promise is None:
-                self.world.bind(request)
+                self.world.carry_out(request)
 
     def evict(self) -> None:
         names = {victim.name for one in self.decisions() if one.spec.promise for victim in one.spec.promise.victims}
@@ -92,7 +92,7 @@ class History:
     def _terminate(self, pod: Pod) -> None:
         self.world.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=time_of(self.world.now + 30))))
         if pod.metadata.name in self.world.requests:
-            self.world.remove(BindRequest, pod.metadata.name)
+            self.world.drop(BindRequest, pod.metadata.name)
 
     def finish(self) -> None:
         self.world.victims.clear()
@@ -111,12 +111,11 @@ class History:
         if self.absent:
             self.world.put(self.absent.pop())
             return
-        kind, name = self.random.choice([key for key in self.world.objects if key[0].__name__ in FLAPPING])
-        self.absent.append(self.world.objects[kind, name])
-        self.world.remove(kind, name)
+        self.absent.append(self.random.choice([one for one in self.world.objects if type(one).__name__ in FLAPPING]))
+        self.world.remove(self.absent[-1])
 
     def restart(self) -> None:
-        objects, now = list(self.world.objects.values()), self.world.now
+        objects, now = self.world.objects, self.world.now
         self.world = VictimWorld(self.random.sample(objects, len(objects)))
         self.world.now = now
         self.occupants = Occupants(self.world.scheduler.cluster)

@@ -47,8 +47,8 @@ def test_the_end_of_a_victim_does_not_look_at_every_promise() -> None:
     def calls(jobs: int) -> int:
         world, _ = reclaiming(5, jobs)
         # The first one wakes the jobs that wait.
-        world.remove(Pod, world.victims[0])
-        return calls_of(lambda: world.remove(Pod, world.victims[1]))
+        world.drop(Pod, world.victims[0])
+        return calls_of(lambda: world.drop(Pod, world.victims[1]))
 
     assert calls(40) - calls(8) < 16
 

@@ -69,7 +69,7 @@ def test_different_jobs_share_the_steps_and_a_new_one_does_not_wait_for_them() -
 def test_a_change_on_a_node_that_an_unfinished_search_has_passed_is_not_lost() -> None:
     world = CountingWorld({"h": {"priority": 9, "ports": [80, 81]}})
     world.run()
-    world.remove(Pod, "x-n00")
+    world.drop(Pod, "x-n00")
     for _ in range(20):
         world.run(1)
     assert world.victims == ["l-n00"]
@@ -91,11 +91,11 @@ def test_a_pod_does_not_inherit_a_result_that_a_change_has_outdated() -> None:
     pod = {"priority": 9, "ports": [80, 81], "needs": {"host": NODES[:8]}}
     world = CountingWorld({"first": pod})
     world.run()
-    world.remove(Pod, "x-n00")
+    world.drop(Pod, "x-n00")
     world.run()
     world.put(objects_of({"pods": {"second": pod}})[-1])
     world.run()
-    world.remove(Pod, "first")
+    world.drop(Pod, "first")
     assert world.victims == []
 
     world.run(20)

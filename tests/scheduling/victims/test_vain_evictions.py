@@ -32,10 +32,10 @@ def test_the_victim_of_a_job_that_does_not_get_its_place_counts_once_it_is_evict
 
 @pytest.mark.parametrize("is_leading", [True, False])
 def test_the_leader_counts_the_victim_of_a_job_that_is_deleted(is_leading) -> None:
-    world = VictimWorld(list(promised().objects.values()))
+    world = VictimWorld(promised().objects)
     world.scheduler.observe(LeadershipChanged(is_leading=is_leading), world.now)
-    world.remove(Pod, "h")
-    world.remove(BindRequest, "h")
+    world.drop(Pod, "h")
+    world.drop(BindRequest, "h")
     world.run(2)
     assert world.in_vain == is_leading
 
@@ -45,7 +45,7 @@ def test_the_victim_of_a_job_counts_if_that_is_evicted_within_ten_minutes(second
     world = promised()
     world.finish_evictions()
     world.run()
-    world.bind(world.requests["h"])
+    world.carry_out(world.requests["h"])
     world.run(seconds)
     world.put(*objects_of(TOP))
     world.run()

@@ -1,6 +1,5 @@
 """A loop with a backlog of jobs that counts their turns, and a random life of such a loop."""
 
-from copy import copy
 from random import Random
 
 from msgspec.structs import replace
@@ -11,14 +10,10 @@ from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.queue_state import EntryState, QueueState
-from dra_scheduling.cycle.record import header_line, read_header
-from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
+from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
-from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.podgroups import PodGroup
-from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.model.pods import Pod
 
 
 class Backlog(VictimWorld):
@@ -46,19 +41,9 @@ class Backlog(VictimWorld):
     def end(self, name: str) -> None:
         """Delete a job with its pods, claims and BindRequests."""
         for pod in [one for one in self.pods if name in {one.metadata.name, one.metadata.name.rpartition("-")[0]}]:
-            self.put(replace(pod, status=replace(pod.status, phase="Failed")))
-            for key in claim_keys(pod).values():
-                self.remove(ResourceClaim, key.name)
-            if pod.metadata.name in self.requests:
-                self.remove(BindRequest, pod.metadata.name)
-            self.remove(Pod, pod.metadata.name)
-        if (PodGroup, name) in self.objects:
-            self.remove(PodGroup, name)
-
-    @property
-    def pods(self) -> list[Pod]:
-        """All pods, oldest first."""
-        return [one for one in self.objects.values() if isinstance(one, Pod)]
+            self.api.delete(pod)
+        if self.find(PodGroup, name):
+            self.drop(PodGroup, name)
 
     def settle(self, seconds: float = 0.0) -> None:
         """Let so much time pass, and a few seconds more until no pod is placed or evicted. Victims do not come back."""
@@ -70,15 +55,6 @@ class Backlog(VictimWorld):
             for pause in (0, 2, 2):
                 self._carry_out(pause)
 
-    def heir(self, state: SchedulerState) -> "Backlog":
-        """Return a world of its own with a scheduler that is made from a state, as that is stored."""
-        heir, settings = copy(self), self.scheduler.settings
-        for name, value in vars(self).items():
-            setattr(heir, name, copy(value) if isinstance(value, list | dict) else value)
-        stored = read_header(header_line(settings, state)).state
-        heir.scheduler = Scheduler(settings, reporter=heir, objects=self.objects.values(), state=stored)
-        return heir
-
     def wide_awake(self) -> "Backlog":
         """Return an heir in which every pending pod is about to have a turn."""
         state = self.scheduler.state
@@ -89,9 +65,9 @@ class Backlog(VictimWorld):
         self.run(seconds)
         for name in self.placed:
             self.started.append(name)
-            self.bind(self.requests[name])
+            self.carry_out(self.requests[name])
         for name in self.victims:
-            if (Pod, name) in self.objects:
+            if self.find(Pod, name):
                 self.end(name)
 
 

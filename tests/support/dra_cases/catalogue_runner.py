@@ -1,19 +1,17 @@
 """Plays a case of the catalogue on a real `Scheduler`, and lists where it differs from what the case expects."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 
 import msgspec
 
 from dra_cases.catalogue import Entry, Step, Texts, listed
+from dra_loop.bare_loop import BareLoop
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores, plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.reporter import Phase, SilentReporter
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.pods import Pod
@@ -21,16 +19,6 @@ from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, key_of, read
 
 Objects = list[KubernetesObject]
-
-
-class Raising(SilentReporter):
-    """Raises the defects that the loop would only report."""
-
-    def failed(self, phase: Phase, error: Exception, pods: Sequence[Pod]) -> None:
-        raise AssertionError((phase, pods)) from error
-
-    def not_observed(self, event: Event, error: Exception) -> None:
-        raise AssertionError(event) from error
 
 
 def settings_of(entry: Entry) -> SchedulerSettings:
@@ -47,42 +35,39 @@ def kube_settings(fields: Mapping[str, object], gates: Mapping[str, bool]) -> Sc
 def differences(entry: Entry) -> Iterator[str]:
     """Yield what is not as expected, in a cluster that lives through all steps and in a fresh one for each."""
     settings = settings_of(entry)
-    lived = Scheduler(settings, reporter=Raising())
+    lived = BareLoop((), settings, 0, leads=False)
     before: Objects = []
     for number, step in enumerate(entry.steps):
         objects = [read(raw) for raw in step.objects]
         pod = objects[-1]
         assert isinstance(pod, Pod)
         _change(lived, before, objects)
-        fresh = Scheduler(settings, objects=reversed(objects))
-        for age, scheduler in (("lived-in", lived), ("fresh", fresh)):
-            for text in _of_step(scheduler.cluster, pod, entry.plugin, step):
+        fresh = BareLoop(reversed(objects), settings, 0, leads=False)
+        for age, loop in (("lived-in", lived), ("fresh", fresh)):
+            for text in _of_step(loop.cluster, pod, entry.plugin, step):
                 yield f"step {number}, {age}: {text}"
         if step.wakes is not None:
             yield from _unequal(f"step {number}: wakes", _wakes(settings, before, objects), step.wakes)
         before = objects
 
 
-def _change(scheduler: Scheduler, before: Objects, after: Objects) -> None:
+def _change(loop: BareLoop, before: Objects, after: Objects) -> None:
     kept = {(type(value), key_of(value)) for value in after}
     for value in before:
         if (type(value), key_of(value)) not in kept:
-            scheduler.observe(ObjectRemoved(value), 0)
-    for value in after:
-        if value not in before:
-            scheduler.observe(ObjectChanged(value), 0)
+            loop.remove(value)
+    loop.put(*(value for value in after if value not in before))
 
 
 def _wakes(settings: SchedulerSettings, before: Objects, after: Objects) -> bool | str:
     """Return whether the pod, refused in one world, is tried again when that turns into the other."""
-    scheduler, uid = Scheduler(settings, reporter=Raising()), after[-1].metadata.uid
-    scheduler.observe(LeadershipChanged(is_leading=True), 0)
-    _change(scheduler, [], before)
-    if not any(one.pod.metadata.uid == uid for one in scheduler.decide(0).conditions):
+    loop, uid = BareLoop((), settings, 0), after[-1].metadata.uid
+    loop.put(*before)
+    if not any(one.pod.metadata.uid == uid for one in loop.decide().conditions):
         return "the pod was not pending before this step"
-    scheduler.decide(0)
-    _change(scheduler, before, after)
-    return any(one.pod.metadata.uid == uid for one in scheduler.decide(0).outcomes)
+    loop.decide()
+    _change(loop, before, after)
+    return any(one.pod.metadata.uid == uid for one in loop.decide().outcomes)
 
 
 def _of_step(cluster: Cluster, pod: Pod, plugin: str, step: Step) -> Iterator[str]:

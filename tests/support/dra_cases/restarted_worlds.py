@@ -1,18 +1,14 @@
 """A world with a gang whose controller replaces its pods, and whose scheduler is replaced all the time."""
 
-import msgspec
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
-from dra_scheduling.cycle.scheduler import Scheduler
-from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.wire import read, read_as, write, write_value
+from dra_scheduling.wire import read, write
 
 RESTARTS = ("never", "stored", "replayed")
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "s", "uid": "uid-s", "controller": True}
@@ -30,16 +26,10 @@ class RestartedWorld(VictimWorld):
     def step(self, seconds: float = 0.0) -> list[str]:
         """Decide, replace the scheduler, and let time pass; return the names of the pods that are evicted."""
         found = self.run()
-        old = self.scheduler
         if self._restart == "replayed":
-            state = read_as(SchedulerState, msgspec.json.decode(msgspec.json.encode(write_value(old.state))))
-            self.scheduler = Scheduler(old.settings, reporter=self, objects=self.objects.values(), state=state)
+            self.resume()
         elif self._restart == "stored":
-            self.scheduler = Scheduler(old.settings, reporter=self)
-            hold_sets = filter(None, map(old.cluster.stored_holds.hold_set, old.cluster.holds.nodes))
-            for one in (*hold_sets, *self.objects.values()):
-                self.scheduler.observe(ObjectChanged(read(write(one))), self.now)
-            self.scheduler.observe(LeadershipChanged(is_leading=True), self.now)
+            self.restart([*self.hold_sets(), *(read(write(one)) for one in self.objects)])
         end = self.now + seconds
         found += self.run()
         while (due := self.scheduler.next_time()) is not None and due <= end and not any(one.stale for one in found):
@@ -51,24 +41,13 @@ class RestartedWorld(VictimWorld):
 
     def pod(self, name: str) -> Pod:
         """Return a pod."""
-        found = self.objects[Pod, name]
-        assert isinstance(found, Pod)
-        return found
+        return self.find(Pod, name)
 
     def terminates(self, *names: str) -> None:
         """Delete pods, with their grace periods."""
         for pod in map(self.pod, names):
             end = time_of(self.now + pod.grace_seconds)
             self.put(replace(pod, metadata=replace(pod.metadata, deletion_timestamp=end)))
-
-    def ends(self, *names: str) -> None:
-        """Let pods fail, and remove them with their claims."""
-        for pod in map(self.pod, names):
-            self.put(replace(pod, status=replace(pod.status, phase="Failed")))
-            for kind, claim in list(self.objects):
-                if kind is ResourceClaim and claim.startswith(f"{pod.metadata.name}-"):
-                    self.remove(kind, claim)
-            self.remove(Pod, pod.metadata.name)
 
     def adds(self, *names: str, **said: object) -> None:
         """Create members."""

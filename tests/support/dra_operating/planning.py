@@ -3,25 +3,23 @@
 import msgspec
 
 from dra_builders.values import node
-from dra_operating.core import CountingReporter, ToldCore
+from dra_loop.loop import Loop
+from dra_loop.ports import CountingReporter
 from dra_operating.supply import cpu_pod
 from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.record import header_line, read_header
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
-from dra_scheduling.wire import KubernetesObject
 
 POOL_LABEL = {"karpenter.sh/nodepool": "general"}
 
 
-class World(ToldCore):
+class World(Loop):
     """A scheduling loop that may have nodes made; a test plays the API server."""
 
     def __init__(
@@ -43,17 +41,7 @@ class World(ToldCore):
             cooldown_seconds=cooldown_seconds,
             republish_seconds=republish_seconds,
         )
-        super().__init__(Scheduler(settings, deadlines=deadlines, reporter=self.reporter), now=1_767_225_600.0)
-        self.cluster = self.scheduler.cluster
-
-    def restore(self, *objects: KubernetesObject) -> None:
-        """Go on with another loop, made from these objects and the snapshot that a recording would begin with."""
-        header = read_header(header_line(self.scheduler.settings, self.scheduler.state))
-        self.scheduler = Scheduler(header.settings, reporter=self.reporter, objects=objects, state=header.state)
-        self.cluster = self.scheduler.cluster
-
-    def decide(self) -> Decisions:
-        return self.scheduler.decide(self.now)
+        super().__init__((), settings, deadlines=deadlines, reporter=self.reporter)
 
     def rest(self) -> Decisions:
         """Everything that is decided until nothing is left to do, with no time passing but that of batches."""
@@ -70,32 +58,31 @@ class World(ToldCore):
         return Decisions(bind_groups=tuple(groups), conditions=tuple(conditions), node_claims=tuple(orders))
 
     def settle(self, order: NodeClaimOrder, result: WriteResult = WriteResult.DONE) -> NodeClaim:
-        """The server has taken the order, which the watch shows first; or it has not."""
+        """Return the NodeClaim of the order, with a uid if the server has taken it."""
         claim = order.claim
         if result is WriteResult.DONE:
             meta = msgspec.structs.replace(claim.metadata, uid=f"uid-{claim.name}", resource_version="1")
             claim = msgspec.structs.replace(claim, metadata=meta)
-            self.add(claim)
-        self.scheduler.observe(NodeClaimWrite(claim.name, result), self.now)
+        self.write_node_claim(claim, result)
         return claim
 
     def nominate(self, *names: str) -> NodeClaim:
         """Pods that one NodeClaim is made for, which is in the API now."""
-        self.add(*(cpu_pod(name) for name in names))
+        self.put(*(cpu_pod(name) for name in names))
         (order,) = self.rest().node_claims
         return self.settle(order)
 
     def show(self, claim: NodeClaim, **status: object) -> NodeClaim:
         """The NodeClaim with another status."""
         changed = msgspec.structs.replace(claim, status=NodeClaimStatus(**status))  # type: ignore[arg-type]
-        self.add(changed)
+        self.put(changed)
         return changed
 
     def come_up(self, claim: NodeClaim, *, is_initialized: bool, cpu: str = "8") -> None:
         """The NodeClaim has a node."""
         labels = POOL_LABEL | ({"karpenter.sh/initialized": "true"} if is_initialized else {})
         self.show(claim, node_name=claim.name)
-        self.add(node(claim.name, labels=labels, allocatable={"cpu": cpu}))
+        self.put(node(claim.name, labels=labels, allocatable={"cpu": cpu}))
 
 
 def names(decisions: Decisions, kind: type = object) -> list[str]:

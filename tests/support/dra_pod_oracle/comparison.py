@@ -4,7 +4,8 @@ from collections.abc import Iterator
 
 import msgspec
 
-from dra_cases.catalogue_runner import Raising, kube_settings
+from dra_cases.catalogue_runner import kube_settings
+from dra_loop.bare_loop import BareLoop
 from dra_oracle.world import Json
 from dra_pod_oracle.decisions import as_decided
 from dra_pod_oracle.kube_scheduler import Evaluation, KubeScheduler, Question
@@ -14,8 +15,6 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import NodeScores, node_scores, plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
@@ -50,12 +49,12 @@ class OurAnswer(msgspec.Struct, frozen=True, kw_only=True):
 
 def compare(kube: KubeScheduler, world: PodWorld) -> Iterator[CycleOutcome]:
     """The outcome of each cycle. Our cluster lives through all of them; kube-scheduler sees each one anew."""
-    scheduler = Scheduler(kube_settings(world.settings, world.gates), reporter=Raising())
+    loop = BareLoop((), kube_settings(world.settings, world.gates), 0, leads=False)
     objects: Objects = {}
 
     def apply(manifest: Json) -> None:
         objects[key_of(manifest)] = manifest
-        scheduler.observe(ObjectChanged(read(manifest)), 0)
+        loop.put(read(manifest))
 
     for cycle in world.cycles:
         stored = kube.store(world, (*cycle.applied, cycle.pod))
@@ -66,9 +65,9 @@ def compare(kube: KubeScheduler, world: PodWorld) -> Iterator[CycleOutcome]:
             apply(manifest)
         for key in cycle.removed:
             if key in objects:
-                scheduler.observe(ObjectRemoved(read(objects.pop(key))), 0)
+                loop.remove(read(objects.pop(key)))
         question = Question(world=world, objects=objects, pod=pod)
-        ours, theirs = _ask(scheduler.cluster, pod), kube.evaluate(question)
+        ours, theirs = _ask(loop.cluster, pod), kube.evaluate(question)
         differences = tuple(_differences(ours, theirs))
         decisions: tuple[str, ...] = ()
         if differences:

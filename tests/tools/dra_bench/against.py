@@ -32,7 +32,7 @@ SIZES = frozenset({"nodes", "pods", "world", "fleet", "types", "pod", "kind", "s
 CODE = ("scheduling", "binder", "operator", *(f"tests/{one}" for one in ("controlplane", "cases", "cluster", "bench")))
 TOOLS = ("tests/oracle", "tests/operator", "tests/binder", "tests/demo", "tests/support", "tests/tools")
 LENT = "lent"
-"""The folder in the other commit for the benchmark of this tree."""
+"""The folder in the other commit for the benchmark of this tree, and the harness by which it drives the loop."""
 WORKER = """
 import contextlib, sys
 from dra_bench import upstream
@@ -78,10 +78,10 @@ def compare(commit: str, sections: Sequence[str], say: Say) -> list[Change]:
 
 
 def _lend_benchmark(other: Path, say: Say) -> None:
-    lent = other / LENT / "dra_bench"
-    shutil.copytree(Path(__file__).parent, lent)
+    for package in ("tests/tools/dra_bench", "tests/support/dra_loop"):
+        shutil.copytree(ROOT / package, other / LENT / Path(package).name)
     if _python(other, "import dra_bench.__main__").returncode:
-        shutil.rmtree(lent)
+        shutil.rmtree(other / LENT)
         say("that commit is measured by its own benchmark, which may time other calls")
 
 

@@ -41,9 +41,9 @@ def _run(nodes: int) -> Decisions:
     objects = [read(item) for item in world.cluster(nodes)]
     pods = [read(_with_identity(world.pod(number, "dra-scheduler", "extended"))) for number in range(PODS)]
     deciding = Deciding()
-    taken_in = timed(lambda: deciding.observe((*objects, *pods)))
+    taken_in = timed(lambda: deciding.put(*objects, *pods))
     with frozen_heap():
-        took = deciding.decide()
+        took = deciding.decide_all()
     return Decisions(
         nodes=nodes,
         placed=deciding.placed,

@@ -87,8 +87,8 @@ def main(number: int) -> None:
     deciding = Deciding(_read(orjson.dumps(item)) for item in fleet.objects())
     built = _peak()
     for place, many in enumerate((1, TOO_MANY)):
-        deciding.observe(_read(orjson.dumps(item)) for item in pod_with_claim(place, wish(many, fleet.kind)))
-        deciding.decide()
+        deciding.put(*(_read(orjson.dumps(item)) for item in pod_with_claim(place, wish(many, fleet.kind))))
+        deciding.decide_all()
     sys.stdout.buffer.write(msgspec.json.encode(Peak(library=library, cluster=built, pods=_peak())))
 
 

@@ -14,16 +14,15 @@ from statistics import mean
 import msgspec
 
 from dra_bench.clock import frozen_heap
-from dra_bench.deciding import NOW
 from dra_bench.packing_policies import POLICIES, placed_by
 from dra_bench.packing_trace import VARIANTS, WHOLE, Arrivals, TraceNode, TracePod, arrivals_of
 from dra_bench.report import Say, Table
 from dra_builders import manifests
-from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, WriteResult
+from dra_loop.loop import Loop
+from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.wire import KubernetesObject, read
-from dra_simulator.launch.simulated_api import SimulatedApi
 
 DRIVER = "gpu.example.com"
 SEEDS = (42, 43, 44, 45, 46)
@@ -53,26 +52,22 @@ class StopwatchScheduler(Scheduler):
 
 def through_loop(arrivals: Arrivals, settings: SchedulerSettings = DEFAULT_SETTINGS) -> tuple[list[bool], float]:
     """Return for each pod whether the loop placed it, and the CPU seconds inside `observe` and `decide`."""
-    scheduler = StopwatchScheduler(settings)
-    api, placed = SimulatedApi(scheduler, NOW), []
-    api.put(read(manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"')))
-    for value in (value for node in arrivals.nodes for value in node_objects(node)):
-        api.put(value)
-    scheduler.observe(LeadershipChanged(is_leading=True), NOW)
+    gpus = read(manifests.device_class(DRIVER, f'device.driver == "{DRIVER}"'))
+    nodes = (value for node in arrivals.nodes for value in node_objects(node))
+    loop, placed = Loop((gpus, *nodes), settings, make=StopwatchScheduler), []
+    scheduler, now = loop.scheduler, loop.now
     coming = [pod_objects(f"pod-{number:05}", pod) for number, pod in enumerate(arrivals.pods)]
     scheduler.seconds = 0.0
     with frozen_heap():
         for objects in coming:
-            for value in objects:
-                api.put(value)
+            loop.put(*objects)
             started = time.process_time()
-            assignments = scheduler.decide(NOW).assignments
+            assignments = scheduler.decide(now).assignments
             scheduler.seconds += time.process_time() - started
             for one in assignments:
-                scheduler.observe(BindRequestWrite(one.pod.key, one.pod.metadata.uid, WriteResult.DONE), NOW)
-                api.bind(one)
+                loop.bind(one)
             for value in () if assignments else reversed(objects):
-                api.remove(value)
+                loop.remove(value)
             placed.append(bool(assignments))
     return placed, scheduler.seconds
 

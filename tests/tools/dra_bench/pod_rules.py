@@ -37,13 +37,13 @@ def _run(workload: Workload) -> Rate:
     deciding = Deciding(map(read, workload.cluster()))
     measured = [read(item) for item in workload.measured()]
     pods = [value for value in measured if isinstance(value, Pod)]
-    deciding.observe(value for value in measured if not isinstance(value, Pod))
-    deciding.observe(pods[:1])
+    deciding.put(*(value for value in measured if not isinstance(value, Pod)))
+    deciding.put(*pods[:1])
     with frozen_heap():
-        first = deciding.decide()
-    deciding.observe(pods[1:])
+        first = deciding.decide_all()
+    deciding.put(*pods[1:])
     with frozen_heap():
-        rest = deciding.decide()
+        rest = deciding.decide_all()
     return Rate(
         world=workload.name,
         nodes=workload.nodes,

@@ -20,6 +20,7 @@ from dra_bench import world
 from dra_bench.processes import cost
 from dra_bench.report import Say, Table
 from dra_builders import manifests
+from dra_loop.bare_loop import BareLoop
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.intake import BadInput, Intake
@@ -28,8 +29,6 @@ from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.tuning import CHUNK
 from dra_operator.watch.watches import Watches
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME, DEFAULT_SCHEDULER_NAMES
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.jobs.shard_scope import ShardScope
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
@@ -185,7 +184,7 @@ class _Process:
     """The parts of the role scheduler that keep objects."""
 
     def __init__(self, shard: Shard | None) -> None:
-        self.cache, self.loop = Cache(), Scheduler()
+        self.cache, self.loop = Cache(), BareLoop(now=NOW, leads=False)
         self.watches = Watches(time.monotonic, lambda *_: None)
         view = ClusterView(self.cache, scheduler_names=DEFAULT_SCHEDULER_NAMES, progress=int, clock=time.monotonic)
         parts = self.cache, self.watches, BadInput(Mock()), (view, self)
@@ -193,7 +192,7 @@ class _Process:
         self.intake = Intake(*parts) if scope is None else ShardIntake(*parts, api=Mock(), scope=scope)
 
     def changed(self, value: KubernetesObject) -> None:
-        self.loop.observe(ObjectChanged(value), NOW)
+        self.loop.put(value)
 
     def removed(self, value: KubernetesObject) -> None:
         raise AssertionError(value)
@@ -216,11 +215,11 @@ class _Process:
 
     def decide(self) -> int:
         """Return how many pods were placed."""
-        self.loop.observe(LeadershipChanged(is_leading=True), NOW)
+        self.loop.lead()
         placed = 0
-        while groups := self.loop.decide(NOW).bind_groups:
-            for pod in (member.pod for group in groups for member in group.members):
-                self.loop.observe(BindRequestWrite(pod.key, pod.metadata.uid, WriteResult.DONE), NOW)
+        while assignments := self.loop.decide().assignments:
+            for one in assignments:
+                self.loop.answer(one.pod)
                 placed += 1
         return placed
 

@@ -85,10 +85,10 @@ class Scene:
 
     def _schedule(self, spec: Json, cpu: str = "100m", after: KubernetesObject | None = None) -> Took:
         claim, pod = (read(item) for item in pod_with_claim(next(self._numbers), spec, cpu))
-        event = timed(lambda: self._deciding.observe(() if after is None else (after,)))
-        self._deciding.observe((claim, pod))
+        event = timed(lambda: self._deciding.put(*(() if after is None else (after,))))
+        self._deciding.put(claim, pod)
         placed = self._deciding.placed
-        took = self._deciding.decide()
+        took = self._deciding.decide_all()
         if self._deciding.placed == placed:
             # Or it would get another turn after each event.
             self._deciding.remove(pod)

@@ -18,14 +18,14 @@ from msgspec.structs import replace
 from dra_bench.clock import frozen_heap
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource
+from dra_loop.bare_loop import BareLoop
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
 from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, WriteResult
 from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
@@ -46,15 +46,14 @@ class TimedTurns(OperatorHost):
         self.sample: Callable[[float], float] = lambda _: math.inf
         self.background = CopyBackground(lambda event: self.thread.inbox.put(event))  # noqa: PLW0108  it is made below
         settings = SchedulerSettings(gpu=gpu_resource(), plan=PlanSettings() if plans else None)
-        self.scheduler = Scheduler(
+        self.scheduler = BareLoop(
+            objects,
             replace(settings, patience_seconds=PATIENCE_SECONDS if in_background else None),
+            NOW,
             deadlines=HostDeadlines(),
             reporter=MetricsReporter(),
             background=self.background,
-        )
-        for value in objects:
-            self.scheduler.observe(ObjectChanged(value), NOW)
-        self.scheduler.observe(LeadershipChanged(is_leading=True), NOW)
+        ).scheduler
         calls = Calls(
             ask_level=lambda: self.thread.inbox.put(Level()),
             deliver=self._written,

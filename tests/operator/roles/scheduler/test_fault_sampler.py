@@ -37,7 +37,7 @@ def test_lone_pods_are_counted_and_the_leader_records_one_event_on_each():
     assert figures() == (3, 3)
     assert [(one.regarding.kind, one.reason) for one in events] == [("Pod", "DeviceTainted")] * 3
     assert "is not evicted: too many devices turned faulty at once: 4 of 4" in events[0].message
-    world.remove(DeviceTaintRule, "rule")
+    world.drop(DeviceTaintRule, "rule")
     sampler.run(is_leading=True)
     assert figures() == (0, 0)
 
@@ -52,7 +52,7 @@ def test_the_condition_of_a_group_comes_and_goes_with_the_taint():
     sampler.run(1)
     status = pod_group_status(reports[-1][1], PodGroupStatus(), NOW)
     native = kubernetes_conditions(reports[-1][1], KubernetesPodGroupStatus(), "v1beta1", NOW)
-    world.remove(DeviceTaintRule, "r")
+    world.drop(DeviceTaintRule, "r")
     sampler.run(2)
 
     fault = condition_of(status.conditions, "DeviceFault")
