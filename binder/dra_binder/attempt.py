@@ -4,15 +4,15 @@ import math
 
 from dra_binder.allocations import has_binding_conditions
 from dra_binder.barrier import RECHECK_SECONDS, Member
+from dra_binder.confirmation import usable_claims
 from dra_binder.conflicts import find_conflict
 from dra_binder.foreign import left_to_others
 from dra_binder.plan import Bound, Plan, make_plan
-from dra_binder.prechecks import is_contended, is_written, refusal
+from dra_binder.prechecks import is_contended, is_written
 from dra_binder.preparation import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.progress import Progress
 from dra_binder.steps import (
     bind,
-    read_claims,
     reserve_regular,
     reserve_special,
     settle,
@@ -176,7 +176,7 @@ class BindAttempt:
 
     async def _read_claims(self, plan: Plan) -> dict[ObjectKey, ResourceClaim] | Stop:
         """Return the regular claims by key if the plan may be carried out on them."""
-        known = await read_claims(self.ports, plan)
-        if isinstance(known, GiveUp):
+        known = await usable_claims(self.ports, self.request, plan)
+        if not isinstance(known, dict):
             return known
-        return refusal(self.request, plan, known, self.ports.view) or await check_volumes(self.ports, plan) or known
+        return await check_volumes(self.ports, plan) or known

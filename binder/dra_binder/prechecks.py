@@ -1,6 +1,6 @@
 """What must hold before anything is written: the API server protects claims, but never devices."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from dra_binder.allocations import clash, classes_of, devices_of, is_reserved_for, is_same_allocation, is_same_requests
 from dra_binder.conflicts import drawn
@@ -20,13 +20,23 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, claim_keys
 
 
+class Taken(GiveUp, frozen=True):
+    """Others have what the plan gives out: `by` are their claims or BindRequests, as the cache shows them."""
+
+    by: tuple[ResourceClaim | BindRequest, ...] = ()
+
+
 def refusal(
-    request: BindRequest, plan: Plan, claims: Mapping[ObjectKey, ResourceClaim], view: View
+    request: BindRequest,
+    plan: Plan,
+    claims: Mapping[ObjectKey, ResourceClaim],
+    view: View,
+    outdated: Container[str] = (),
 ) -> GiveUp | Retry | None:
     """Return why the plan may not be carried out, whoever decided it, or None.
 
     `claims` are the regular claims as the server holds them. Allocations that are there already were checked when they
-    were written, so only the node has to match.
+    were written, so only the node has to match. Claims and BindRequests with a UID in `outdated` hold nothing.
     """
     fraction = _fraction(request, plan)
     if fraction is not None:
@@ -49,8 +59,8 @@ def refusal(
     unwritten = _unwritten(plan, claims, view)
     return (
         _unpublished(unwritten, plan.node, view)
-        or _taken(request, plan, unwritten, view)
-        or _overdrawn(plan, unwritten, view)
+        or _taken(request, plan, unwritten, view, outdated)
+        or _overdrawn(plan, unwritten, view, outdated)
     )
 
 
@@ -200,33 +210,45 @@ def _unpublished(
 
 
 def _taken(
-    request: BindRequest, plan: Plan, unwritten: Iterable[tuple[ObjectKey | None, AllocationResult]], view: View
-) -> GiveUp | None:
+    request: BindRequest,
+    plan: Plan,
+    unwritten: Iterable[tuple[ObjectKey | None, AllocationResult]],
+    view: View,
+    outdated: Container[str],
+) -> Taken | None:
     pod = plan.pod.metadata
     for key, allocation in unwritten:
         for device in devices_of(allocation):
             for claim in view.claims_holding(device):
                 is_own = claim.key == key or claim.is_special_claim_of(pod.name, pod.uid)
-                if not is_own and clash(allocation, claim.status.allocation):
-                    return GiveUp(f"device {device} is held by claim {claim.key}")
+                if not is_own and claim.metadata.uid not in outdated and clash(allocation, claim.status.allocation):
+                    return Taken(f"device {device} is held by claim {claim.key}", by=(claim,))
             for other in view.bind_requests_holding(device):
-                if _is_older(other, request) and _is_rival(other, key, allocation, view):
-                    return GiveUp(f"device {device} is promised to pod {other.pod_key} by BindRequest {other.key}")
+                if (
+                    other.metadata.uid not in outdated
+                    and _is_older(other, request)
+                    and _is_rival(other, key, allocation, view)
+                ):
+                    reason = f"device {device} is promised to pod {other.pod_key} by BindRequest {other.key}"
+                    return Taken(reason, by=(other,))
     return None
 
 
-def _overdrawn(plan: Plan, unwritten: Sequence[tuple[ObjectKey | None, AllocationResult]], view: View) -> GiveUp | None:
+def _overdrawn(
+    plan: Plan, unwritten: Sequence[tuple[ObjectKey | None, AllocationResult]], view: View, outdated: Container[str]
+) -> Taken | None:
     """Return why there is not enough left of something that claims draw from."""
     allocations = [allocation for _, allocation in unwritten]
     own = {key for key, _ in unwritten} | {claim.key for claim in special_claims(plan, view)}
     for account in sorted({draw.account for allocation in allocations for draw in view.draws(allocation)}):
         limit = view.limit(account)
-        others = [claim.status.allocation for claim in view.claims_drawing(account) if claim.key not in own]
+        drawing = {claim.key: claim for claim in view.claims_drawing(account) if claim.metadata.uid not in outdated}
+        others = tuple(claim for key, claim in drawing.items() if key not in own)
         parts: dict[str, int] = {}
-        for allocation in (*others, *allocations):
+        for allocation in (*(claim.status.allocation for claim in others), *allocations):
             parts |= drawn(allocation, account, view)
         if limit is not None and sum(parts.values()) > limit:
-            return GiveUp(f"there is not enough left of {account}")
+            return Taken(f"there is not enough left of {account}", by=others)
     return None
 
 

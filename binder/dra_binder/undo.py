@@ -69,7 +69,7 @@ async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest,
     for name in group.claims:
         key = ObjectKey(request.metadata.namespace, name)
         async with turns.at(key):
-            claim = await _find(ports.claims, key)
+            claim = await find_claim(ports.claims, key)
             if claim is None or not is_reserved_for(claim, group.uid):
                 continue
             if not any(_needs_claims(pod, request.pod_uid, aborted, ports.view) for pod in ports.view.pods_using(key)):
@@ -79,7 +79,7 @@ async def release_group_claims(ports: Ports, turns: Turns, request: BindRequest,
 async def release_as_asked(claims: Claims, view: View, turns: Turns, asked: ClaimRelease) -> bool:
     """Carry out the scheduler's request; return False while a member seems to need the claim. Raises `ApiError`."""
     async with turns.at(asked.claim):
-        claim = await _find(claims, asked.claim)
+        claim = await find_claim(claims, asked.claim)
         if claim is None or claim.metadata.resource_version != asked.version:
             return True
         names = {user.name for user in claim.status.reserved_for if user.is_group and user.uid == asked.group_uid}
@@ -118,7 +118,7 @@ async def discard(claims: Claims, claim: ResourceClaim) -> None:
         except ConflictError:
             if not turns_left:
                 raise
-            found = await _find(claims, claim.key)
+            found = await find_claim(claims, claim.key)
             if found is None or found.metadata.uid != claim.metadata.uid:
                 return
             current = found
@@ -130,7 +130,7 @@ async def _release(
     claims: Claims, key: ObjectKey, leftover: Leftover, ours: tuple[AllocationResult, ...] | None
 ) -> None:
     for turns_left in reversed(range(MAX_CONFLICTS)):
-        claim = await _find(claims, key)
+        claim = await find_claim(claims, key)
         if claim is None:
             return
         try:
@@ -147,7 +147,8 @@ async def _release(
             return
 
 
-async def _find(claims: Claims, key: ObjectKey) -> ResourceClaim | None:
+async def find_claim(claims: Claims, key: ObjectKey) -> ResourceClaim | None:
+    """Return the claim as the server holds it now, None if there is none."""
     try:
         return await claims.get(key)
     except MissingError:

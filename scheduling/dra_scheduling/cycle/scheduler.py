@@ -47,6 +47,7 @@ from dra_scheduling.cycle.spare_search import SpareSearch
 from dra_scheduling.cycle.stale_gangs import StaleGangs
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
 from dra_scheduling.cycle.unready_gangs import UnreadyGangs
+from dra_scheduling.cycle.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.cycle.victim_changes import VictimChanges
 from dra_scheduling.fit.rule import Rule
@@ -158,6 +159,9 @@ class Scheduler:
             self._victims,
             self._shares,
             self._forced,
+            UnseenAllocations(self.cluster, settings.cooldown_seconds, known.released_claims)
+            if settings.cooldown_seconds
+            else None,
             FaultEvictions(self.cluster, settings.eviction, self._evictions, known.faults)
             if settings.eviction.fault_taints
             else None,

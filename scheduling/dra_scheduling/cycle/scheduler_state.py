@@ -29,7 +29,7 @@ from dra_scheduling.cycle.spare_search import SpareState
 from dra_scheduling.cycle.stale_gangs import StaleState
 from dra_scheduling.cycle.unready_gangs import NO_TIMEOUT, UnreadyState
 from dra_scheduling.cycle.victim_changes import VictimChangeState
-from dra_scheduling.devices.ledger import Charge, Cooldown
+from dra_scheduling.devices.ledger import Charge, Cooldown, Holder
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.fit.score_profiles import PACK, profile_named
@@ -117,6 +117,7 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     kept_queues: dict[str, str] = field(default_factory=dict)
     last_charges: tuple[LastCharge, ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()
+    released_claims: dict[str, tuple[Holder, ...]] = field(default_factory=dict)
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()

@@ -1,0 +1,128 @@
+"""Keeps the devices of a decision taken when its pod or BindRequest goes before its claims are seen allocated.
+
+The binder's write may be under way, or the watch of claims behind. Nothing says that no write is to come, so the
+devices get a cool-down. It ends early when the claim takes them over or is removed.
+"""
+
+from collections.abc import Iterable, Mapping
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
+from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.holds import COOLDOWN, Hold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.claim_book import Intent
+
+PREFIX = "bind "
+"""Of the id of these holds. The pod's UID follows it."""
+
+
+class UnseenAllocations(LoopPart):
+    """Makes and ends these holds. `CooldownHolds` saves them with its own."""
+
+    __slots__ = ("_book", "_cluster", "_over", "_seconds")
+
+    def __init__(self, cluster: Cluster, seconds: float, state: Mapping[str, tuple[Holder, ...]]) -> None:
+        self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
+        self._over = dict(state)
+        """By the UID of a pod that takes room, its claims that have released it already, or will not be written."""
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the claims of which no allocation is to come."""
+        return {"released_claims": dict(self._over)}
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Hold the devices before the decision gives them up."""
+        value, before = change.value, change.before
+        if isinstance(before, Pod) and isinstance(value, Pod):
+            if change.is_removed or value.is_finished or value.metadata.uid != before.metadata.uid:
+                self._hold(before, change.now)
+                self._over.pop(before.metadata.uid, None)
+        elif isinstance(value, BindRequest) and change.is_removed:
+            pod = self._cluster.pod(value.pod_key)
+            # A plan is a later decision, and goes on.
+            if pod and pod.metadata.uid == value.pod_uid and not self._cluster.placements.plan_of(value.pod_uid):
+                self._hold(pod, change.now)
+
+    def after_change(self, change: ObservedChange, wake: object) -> None:  # noqa: ARG002  part of the protocol
+        """End the holds that a claim has made needless."""
+        value = change.value
+        if isinstance(value, ResourceClaim):
+            self._claim_changed(change.before, value, is_removed=change.is_removed)
+        elif self._over and isinstance(value, BindRequest) and not self._cluster.placements.takes_room(value.pod_uid):
+            self._over.pop(value.pod_uid, None)
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Hold nothing for a decision that was not written, or was deleted before the binder could begin."""
+        if isinstance(event, BindRequestWrite) and event.result is WriteResult.DROPPED:
+            holds = [one for one in self._holds() if _pod_uid(one) == event.uid]
+            # Those of an earlier decision stay.
+            last = max((one.until or 0.0 for one in holds), default=None)
+            self._book.end(*(one for one in holds if one.until == last))
+            if (pod := self._cluster.placements.pod_with(event.uid)) is not None:
+                self._over[event.uid] = tuple(_holder(event.uid, one) for one in self._intents_of(pod))
+
+    def _hold(self, pod: Pod, now: float) -> None:
+        uid = pod.metadata.uid
+        for intent in self._intents_of(pod):
+            holder = _holder(uid, intent)
+            if holder in self._over.get(uid, ()) or not self._is_unseen(pod, intent):
+                continue
+            if devices := held_by(holder, intent.allocation).everything:
+                hold = Hold(
+                    kind=COOLDOWN,
+                    id=f"{PREFIX}{uid} {holder} {devices[0]}",
+                    node=self._cluster.placements.node_of(pod.key),
+                    until=now + self._seconds,
+                    allocations={holder: intent.allocation},
+                    former_pod=pod.key,
+                )
+                self._book.put(hold)
+
+    def _intents_of(self, pod: Pod) -> tuple[Intent, ...]:
+        commitment = self._cluster.placements.commitment_of(pod.key)
+        return () if commitment is None or commitment.is_nominated else commitment.intents
+
+    def _is_unseen(self, pod: Pod, intent: Intent) -> bool:
+        book = self._cluster.claims
+        claims = book.special_claims_of(pod) if intent.claim is None else (book.get(intent.claim),)
+        # A claim that the pod names was there when it was decided, so one that is missing has been removed.
+        return not any(one is None or _shows(one, intent.allocation, pod.metadata.uid) for one in claims)
+
+    def _claim_changed(self, before: object, claim: ResourceClaim, *, is_removed: bool) -> None:
+        if isinstance(before, ResourceClaim) and before.status.reserved_for:
+            staying = () if is_removed else {user.uid for user in claim.status.reserved_for}
+            self._note_released(before, (user.uid for user in before.status.reserved_for if user.uid not in staying))
+        if not self._book.count_of(COOLDOWN):
+            return
+        holder = holder_of(claim)
+        for hold in self._holds():
+            allocation = hold.allocations.get(holder)
+            if allocation is not None and (is_removed or _shows(claim, allocation, _pod_uid(hold))):
+                self._book.end(hold)
+
+    def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
+        for uid in users:
+            pod = self._cluster.placements.pod_with(uid)
+            if pod is not None and any(_shows(claim, one.allocation, uid) for one in self._intents_of(pod)):
+                self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
+
+    def _holds(self) -> list[Hold]:
+        return [one for one in self._book.of_kind(COOLDOWN) if one.id.startswith(PREFIX)]
+
+
+def _pod_uid(hold: Hold) -> str:
+    return hold.id.removeprefix(PREFIX).partition(" ")[0]
+
+
+def _holder(pod_uid: str, intent: Intent) -> Holder:
+    return special_holder(pod_uid) if intent.claim is None else str(intent.claim)
+
+
+def _shows(claim: ResourceClaim, allocation: AllocationResult, pod_uid: str) -> bool:
+    """Whether the claim has these devices, for the pod or for a group."""
+    is_user = any(user.uid == pod_uid or user.is_group for user in claim.status.reserved_for)
+    return is_user and held_by("", claim.status.allocation).everything == held_by("", allocation).everything
