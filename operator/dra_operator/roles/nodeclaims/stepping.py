@@ -4,9 +4,11 @@ Steps that cannot be taken back are taken only when everything has been seen tha
 """
 
 from collections.abc import Iterable
+from contextlib import nullcontext
 from http import HTTPStatus
 
-from dra_kube.errors import ApiError
+from dra_binder.turns import Turns
+from dra_kube.errors import ApiError, UnclearError
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import INSTANCE_TYPES, PODS, SLICES
 from dra_operator.host import wall_time
@@ -17,6 +19,7 @@ from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_operator.watch.freshness import Freshness, on_node
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.inventory import nominees_of
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
@@ -48,6 +51,8 @@ class Stepper:
         self._writer = writer
         self._recorder = recorder
         self._told: dict[tuple[str, str], None] = {}
+        # A type has one Event for each reason. The message of a slow write must not replace that of the next.
+        self._types = Turns()
 
     async def take(self, claim: NodeClaim, step: Step, instance_type: InstanceType | None) -> float | None:
         """Take one step; return after how many seconds to look again, None for not before something changes.
@@ -62,7 +67,8 @@ class Stepper:
         if isinstance(step, Evict):
             pause = await self._evict(claim, step)
         else:
-            await self._write_or_tell(claim, step, instance_type)
+            async with self._types.at(ObjectKey("", step.name)) if isinstance(step, ChangeType) else nullcontext():
+                await self._write_or_tell(claim, step, instance_type)
             pause = RECHECK_SECONDS
         NODECLAIM_STEPS.labels(type(step).__name__).inc()
         line.info("step", node=claim.status.node_name)
@@ -71,28 +77,33 @@ class Stepper:
     async def _write_or_tell(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
         try:
             await self._write(claim, step, instance_type)
+        except UnclearError:
+            # If the write has arrived, the step does not come again.
+            self._tell_step(claim, step, instance_type)
+            raise
         except ApiError as error:
             if error.code in REFUSED:
                 self._tell_once(claim, claim.metadata.uid, Told(reason=STEP_REFUSED, message=str(error)))
             raise
+        self._tell_step(claim, step, instance_type)
 
     async def _write(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
-        concerned: KubernetesObject = claim
         match step:
             case ChangeNode():
                 await self._writer.change_node(step)
             case ChangeStatus():
                 await self._writer.change_status(claim, step)
             case ChangeType():
-                concerned = instance_type or claim
                 if instance_type is not None:
                     await self._writer.change_type(instance_type, step)
             case Delete():
                 await self._writer.delete(claim)
             case Protect() | Release():
                 await self._writer.hold(claim, is_held=isinstance(step, Protect))
-                return
-        for notice in step.notices:
+
+    def _tell_step(self, claim: NodeClaim, step: Write, instance_type: InstanceType | None) -> None:
+        concerned = instance_type if isinstance(step, ChangeType) and instance_type is not None else claim
+        for notice in () if isinstance(step, Protect | Release) else step.notices:
             self._tell(concerned, notice)
             if notice.is_for_pods:
                 self._tell_pods(claim, notice)
