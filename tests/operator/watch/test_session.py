@@ -243,7 +243,7 @@ async def test_a_watch_that_has_missed_something_is_broken_off_and_ends_as_one_t
 
     world.watches[Pod].expire()
 
-    assert b'"code":410' in await asyncio.wait_for(seen, 5)
+    assert b'"code":410' in await seen
     assert world.watches.mute() == ("pods",)
     world.watches[Pod].page([], 9, first=True, last=True)
     assert world.watches.mute() == ()

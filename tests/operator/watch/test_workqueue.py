@@ -7,7 +7,7 @@ import pytest
 import uvloop
 
 from dra_kube.errors import ConflictError, ThrottledError, UnclearError
-from dra_operating.loop import running, settle
+from dra_operating.loop import on_virtual_clock, running, settle
 from dra_operator.watch.workqueue import WorkQueue
 
 FAILING = """
@@ -18,13 +18,14 @@ from dra_operator.watch.workqueue import WorkQueue
 
 async def main():
     queue = WorkQueue("kwok")
+    looked = asyncio.Event()
     async def fail(key):
+        looked.set()
         raise RuntimeError(key)
     queue.add("a")
-    try:
-        await asyncio.wait_for(queue.work(fail), 0.1)
-    except TimeoutError:
-        queue.clear()
+    worker = asyncio.create_task(queue.work(fail))
+    await looked.wait()
+    worker.cancel()
 
 configure(Settings.from_environment({"DRA_LOG_FORMAT": "json"}))
 asyncio.run(main())
@@ -78,6 +79,7 @@ async def test_what_happens_meanwhile_is_looked_at_afterwards_and_never_twice_at
     [ConflictError("patch", 409), UnclearError("patch", 500), RuntimeError("of our own")],
     ids=["a conflict", "an unclear end", "a bug"],
 )
+@on_virtual_clock
 async def test_a_failure_concerns_its_key_alone_and_is_tried_again(error: Exception) -> None:
     queue, looks = WorkQueue[str]("kwok"), Looks()
     looks.errors["a"] = error
@@ -91,18 +93,19 @@ async def test_a_failure_concerns_its_key_alone_and_is_tried_again(error: Except
     assert looks.seen == ["a", "b", "a"]
 
 
+@on_virtual_clock
 async def test_a_server_that_asks_for_a_pause_gets_it() -> None:
     queue, looks = WorkQueue[str]("kwok"), Looks()
     looks.errors["a"] = error = ThrottledError("patch", 429)
     error.retry_after = 3_600.0
     async with running(queue.work(looks)):
         queue.add("a")
-        await settle()
-        await asyncio.sleep(0.5)
+        await asyncio.sleep(10)
 
     assert looks.seen == ["a"]
 
 
+@on_virtual_clock
 async def test_the_earliest_time_counts() -> None:
     queue, looks = WorkQueue[str]("kwok"), Looks()
     queue.add_in("a", 3_600.0)
@@ -114,6 +117,7 @@ async def test_the_earliest_time_counts() -> None:
     assert looks.seen == ["a"]
 
 
+@on_virtual_clock
 async def test_what_is_forgotten_or_cleared_is_not_looked_at() -> None:
     queue, looks = WorkQueue[str]("kwok"), Looks()
     queue.add_in("a", 0.0)
@@ -128,6 +132,7 @@ async def test_what_is_forgotten_or_cleared_is_not_looked_at() -> None:
     assert len(queue) == 0
 
 
+@on_virtual_clock
 async def test_an_end_waits_for_what_is_being_looked_at_and_takes_up_nothing_more() -> None:
     queue, looks = WorkQueue[str]("kwok"), Looks()
     looks.gate.clear()

@@ -2,9 +2,17 @@
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Coroutine
+from collections.abc import AsyncIterator, Callable, Coroutine
+from functools import wraps
+
+from dra_soak.virtual_loop import VirtualLoop
 
 STEPS = 50
+
+
+def on_virtual_clock(test: Callable[..., Coroutine[None, None, None]]) -> Callable[..., None]:
+    """Lets the timers of an async test take no time, and go off in the same order on any machine."""
+    return wraps(test)(lambda **given: VirtualLoop().run(test(**given)))
 
 
 async def settle() -> None:

@@ -7,7 +7,7 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_apiserver.served_kinds import custom_kind
 from dra_kube.api import Json
 from dra_kube.errors import ApiError
-from dra_operating.loop import running
+from dra_operating.loop import on_virtual_clock, running
 from dra_operator.roles.podgroups.workload_watch import WorkloadWatch
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
@@ -30,6 +30,7 @@ class ExpiringApi(MemoryApi):
         yield {"type": "ERROR", "object": {"code": 410}}
 
 
+@on_virtual_clock
 async def test_the_workloads_follow_the_server_in_its_older_version() -> None:
     api, grouper, seen = ExpiringApi(), PodGrouper(frozenset()), asyncio.Queue[str]()
     api.server.serve(OLDER)
@@ -56,6 +57,7 @@ class MuteApi(MemoryApi):
             yield event
 
 
+@on_virtual_clock
 async def test_a_mute_watch_whose_lists_fail_is_a_problem_until_one_works() -> None:
     api = MuteApi()
     api.server.serve(OLDER)
