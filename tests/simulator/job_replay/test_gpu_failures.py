@@ -112,8 +112,8 @@ def test_all_allocated_time_is_accounted_for_and_no_failed_gpu_is_given_out(seed
     rows = [
         JobRow(
             name=str(number),
-            submit=chance.randrange(DAY),
-            duration=chance.randrange(8 * HOUR),
+            submit=chance.randrange(8 * HOUR),
+            duration=chance.randrange(2 * HOUR),
             gpus=chance.choice([1, 2, 8, 12, 16, 24]),
             queue=chance.choice("ab"),
             priority=chance.choice([0, 0, 10]),
@@ -121,7 +121,9 @@ def test_all_allocated_time_is_accounted_for_and_no_failed_gpu_is_given_out(seed
         for number in range(16)
     ]
     objects = objects_of(nodes(5, team("a", 20), team("b", 20)))
-    options = ReplayOptions(failure_rate=400, failure_seed=seed, mend_seconds=HOUR, hang_seconds=(0, HANG)[seed % 2])
+    options = ReplayOptions(
+        failure_rate=1_000, failure_seed=seed, mend_seconds=HOUR / 3, hang_seconds=(0, HANG)[seed % 2]
+    )
     eviction = EvictionSettings(fault_taints=frozenset({TAINT_KEY} if seed == 1 else ()))
     settings = SchedulerSettings(replacement_seconds=60 if seed else 0, eviction=eviction)
     replay, allocated = JobReplay(rows, objects, settings, options), set()
