@@ -6,6 +6,7 @@ import os
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import redirect_stderr
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 from typing import TextIO
@@ -19,6 +20,8 @@ from dra_simulator.problems import InputProblem, UnusableInputError
 COMMANDS = {command.name: command.run for command in ALL_COMMANDS}
 PLUGIN = "kubectl-dra"
 UNUSABLE, INTERRUPTED = 2, 130
+# Making the parser takes longer than a small simulation, which counts where a program calls `main` again and again.
+_parser = cache(parser)
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -49,7 +52,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 def _run(argv: Sequence[str]) -> int:
     if argv and argv[0] == COMPLETE:
         return completion.main(argv[1:])
-    arguments = parser(_program()).parse_args(argv)
+    arguments = _parser(_program()).parse_args(argv)
     # Help and mistyped words need not wait for what the commands import.
     module, function = COMMANDS[arguments.command].split(":")
     run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)
