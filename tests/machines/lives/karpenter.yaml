@@ -65,7 +65,9 @@ lives:
   withdrawn:
     only: karpenter
     steps:
-      - {pods: {a: {claim: 1}}, publishes: 0, pending: [a], nodeclaims: 1, ready: 1}
+      # Karpenter leaves the Node of an unregistered NodeClaim to the cloud controller manager, and kwok has none.
+      - &registered
+        {pods: {a: {claim: 1}}, publishes: 0, pending: [a], nodeclaims: 1, ready: 1, conditions: {Registered: ^True}}
       - {delete: [a]}
 
   # Karpenter does not see whom our NodeClaim is for, and counts on its room.
@@ -82,7 +84,7 @@ lives:
   interrupted:
     only: karpenter
     steps:
-      - {pods: {a: {claim: 1}}, publishes: 0, pending: [a], nodeclaims: 1, ready: 1}
+      - *registered
       - {do: {interrupt: 1}, running: [a], nodeclaims: 1, made: 2}
       - {do: {interrupt: 1}}
 
