@@ -50,7 +50,7 @@ INTERRUPTED = """
 
     @brief
     def test_fails_first(endless_teardown):
-        assert False
+        pytest.fail("at once", pytrace=False)
 
     IDLE_POOL = ThreadPoolExecutor()
 
