@@ -4,25 +4,18 @@ import asyncio
 
 import pytest
 
-from dra_kube.api import MERGE_PATCH
 from dra_soak.small_site import SmallSite
-
-POD = "/api/v1/namespaces/default/pods/p"
 
 
 async def running_pod(site: SmallSite) -> None:
     site.add_pod("p")
     await asyncio.sleep(1)
-    status = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {}}}]}
-    site.server.call("PATCH", f"{POD}/status", {"status": status}, MERGE_PATCH)
+    site.start_pod("p")
     await asyncio.sleep(1)
 
 
 def delete_by_force(site: SmallSite) -> None:
-    site.server.call("DELETE", POD, {"gracePeriodSeconds": 0})
-    for claim in list(site.server.objects("resourceclaims").values()):
-        # As the claim controller does.
-        site.server.call("PATCH", site.server.path_of(claim), {"metadata": {"finalizers": None}}, MERGE_PATCH)
+    site.remove_pod("p")
     assert not site.devices()
 
 

@@ -213,8 +213,7 @@ def test_the_cool_down_of_a_device_moves_with_its_node() -> None:
         site.add_pod("full", "b", gpus=2)
         site.add_pod("forced", "a", gpus=2)
         await sleep(3)
-        running = {"phase": "Running", "containerStatuses": [{"name": "main", "state": {"running": {}}}]}
-        site.server.call("PATCH", f"{PODS}/forced/status", {"status": running}, MERGE_PATCH)
+        site.start_pod("forced")
         await sleep(1)
         site.remove_pod("forced")
         await sleep(2)

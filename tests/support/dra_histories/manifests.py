@@ -18,6 +18,15 @@ def manifest(api_version: str, kind: str, name: str, metadata=None, **fields) ->
     return {"apiVersion": api_version, "kind": kind, "metadata": meta, **fields}
 
 
+def reference(owner: dict) -> dict:
+    meta = owner["metadata"]
+    return {key: owner[key] for key in ("apiVersion", "kind")} | {
+        "name": meta["name"],
+        "uid": meta["uid"],
+        "controller": True,
+    }
+
+
 def classes() -> list[dict]:
     selector = {"cel": {"expression": f'device.driver == "{DRIVER}"'}}
     return [

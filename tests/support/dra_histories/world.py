@@ -1,4 +1,4 @@
-"""What outlives the operator: time, stored objects, kubelets and the claim controller. It writes the history down."""
+"""What outlives the operator: time, stored objects, and when pods start and end. It writes the history down."""
 
 import heapq
 from collections.abc import Callable
@@ -9,14 +9,16 @@ from math import inf
 from msgspec.structs import replace
 
 from dra_histories.checker import events as ev
-from dra_histories.manifests import RESOURCES, claim_spec, classes, manifest, node_objects
+from dra_histories.manifests import classes, node_objects
 from dra_histories.stage import Stage
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.claims import ResourceClaimTemplate
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
+from dra_simulator.templates import ClaimMaker
 
 START = seconds_of("2026-01-01T00:00:00Z")
 CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "MPIJob"}
@@ -40,15 +42,6 @@ class LivePod:
     @property
     def is_active(self) -> bool:
         return self.left_at == inf
-
-
-def reference(owner: dict) -> dict:
-    meta = owner["metadata"]
-    return {key: owner[key] for key in ("apiVersion", "kind")} | {
-        "name": meta["name"],
-        "uid": meta["uid"],
-        "controller": True,
-    }
 
 
 class World:
@@ -139,12 +132,12 @@ class World:
         meta |= self._identity()
         self.pods[pod.made.pod] = pod
         self.note(pod.made)
-        if raw["spec"].get("resourceClaims"):
-            name = f"{meta['name']}-{meta['uid']}"
-            owned = {"namespace": meta["namespace"], "ownerReferences": [reference(raw)], **self._identity()}
-            self.stage.api.put(read(manifest(RESOURCES, "ResourceClaim", name, owned, spec=claim_spec(pod.made.gpus))))
-            raw["status"] = {"resourceClaimStatuses": [{"name": "gpu", "resourceClaimName": name}]}
-        self.stage.api.put(read(raw))
+        api, value = self.stage.api, read(raw)
+        keys = (ObjectKey(pod.key.namespace, one.resource_claim_template_name) for one in value.spec.resource_claims)
+        maker = ClaimMaker({}, {key: api.get(ResourceClaimTemplate, key) for key in keys}, {})
+        value = maker.serve(value)
+        for one in (*maker.claims.values(), value):
+            api.put(one)
         return raw
 
     def delete(self, pod: LivePod) -> None:

@@ -3,9 +3,9 @@
 from collections.abc import Callable
 
 from dra_apiserver.object_store import key_of
-from dra_histories.manifests import RESOURCES, manifest
-from dra_histories.world import reference
-from dra_soak.stored import Stored, claim_names, is_finished
+from dra_histories.manifests import RESOURCES, manifest, reference
+from dra_soak.kubelet import claim_names, is_finished
+from dra_soak.stored import Stored
 
 FINALIZER = "resource.kubernetes.io/delete-protection"
 

@@ -2,7 +2,6 @@
 
 import asyncio
 
-from dra_histories.manifests import NAMESPACE
 from dra_kube.api import MERGE_PATCH, Json
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.story_site import StorySite
@@ -41,14 +40,6 @@ class ShardedSite(StorySite):
         """Give an object the label of another shard."""
         labels = {SHARD_LABEL: shard_labels(shard).get(SHARD_LABEL)}
         self.server.call("PATCH", path, {"metadata": {"labels": labels}}, MERGE_PATCH)
-
-    def remove_pod(self, name: str) -> None:
-        """Delete it at once, with its claims, as kubelet and the claim controller would."""
-        for (_, claim), one in list(self.server.objects("resourceclaims").items()):
-            if [owner["name"] for owner in one["metadata"].get("ownerReferences", ())] == [name]:
-                path = f"/apis/resource.k8s.io/v1/namespaces/{NAMESPACE}/resourceclaims/{claim}"
-                self.server.call("PATCH", path, {"metadata": {"finalizers": None}}, MERGE_PATCH)
-        self.server.call("DELETE", f"/api/v1/namespaces/{NAMESPACE}/pods/{name}", {"gracePeriodSeconds": 0})
 
     def places(self) -> dict[str, str]:
         """The node of each pod, empty if it waits, and `evicted` if it is being deleted."""

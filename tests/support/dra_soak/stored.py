@@ -7,8 +7,10 @@ from collections.abc import Callable, Iterator, Mapping
 from dra_apiserver.object_store import StoredChange, key_of, with_metadata
 from dra_apiserver.served_kinds import custom_kind
 from dra_apiserver.server import MemoryServer
+from dra_soak.kubelet import claim_names, is_finished
 
 JSON, MERGE_PATCH = "application/json", "application/merge-patch+json"
+STRATEGIC_PATCH = "application/strategic-merge-patch+json"
 WORKLOAD_KINDS = {
     "JobSet": "jobset.x-k8s.io/v1alpha2",
     "LeaderWorkerSet": "leaderworkerset.x-k8s.io/v1",
@@ -69,6 +71,10 @@ class Stored:
     def patch(self, raw: dict, patch: dict, subresource: str = "") -> None:
         self._call("PATCH", f"{self.server.path_of(raw)}/{subresource}".rstrip("/"), patch, MERGE_PATCH)
 
+    def report(self, pod: dict, status: dict) -> None:
+        """Write a status as kubelet does."""
+        self._call("PATCH", f"{self.server.path_of(pod)}/status", {"status": status}, STRATEGIC_PATCH)
+
     def delete(self, raw: dict, grace: int | None = None) -> None:
         if self.get(raw["kind"], *key_of(raw)):
             self._call("DELETE", self.server.path_of(raw), None if grace is None else {"gracePeriodSeconds": grace})
@@ -97,19 +103,6 @@ def is_launched(claim: dict) -> bool:
 
 def machine_limit(stored: Stored) -> int:
     return sum(int(one["spec"]["limits"]["nodes"]) for one in stored.of("NodePool").values())
-
-
-def is_finished(pod: dict) -> bool:
-    return pod["status"].get("phase") in {"Succeeded", "Failed"}
-
-
-def claim_names(pod: dict) -> list[str]:
-    """Return the claims that kubelet prepares for the pod. One that does not exist yet has an empty name."""
-    status = pod["status"]
-    made = {one["name"]: one["resourceClaimName"] for one in status.get("resourceClaimStatuses", ())}
-    names = [one.get("resourceClaimName") or made.get(one["name"], "") for one in pod["spec"].get("resourceClaims", ())]
-    special = status.get("extendedResourceClaimStatus")
-    return [*names, special["resourceClaimName"]] if special else names
 
 
 def devices_of(claim: dict) -> list[tuple[str, str, str]]:

@@ -7,9 +7,12 @@ from typing import Self
 from dra_apiserver.server import MemoryServer
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import GPU, NAMESPACE, classes, manifest, node_objects
-from dra_kube.api import Json
+from dra_kube.api import MERGE_PATCH, Json
+from dra_scheduling.basics.times import time_of
+from dra_soak.kubelet import started
 from dra_soak.network import Network
 from dra_soak.replica import Replica
+from dra_soak.stored import STRATEGIC_PATCH
 from dra_soak.virtual_loop import VirtualLoop
 
 STEADY = {"DRA_BACKGROUND_SEARCHES": "false"}
@@ -58,6 +61,20 @@ class StorySite:
         self.server.call(
             "POST", f"/api/v1/namespaces/{NAMESPACE}/pods", manifest("v1", "Pod", name, metadata, spec=spec)
         )
+
+    def start_pod(self, name: str) -> None:
+        """Report that its container runs."""
+        pod = self.server.objects("pods")[NAMESPACE, name]
+        status = started(pod, time_of(self.loop.wall_time()))
+        self.server.call("PATCH", f"{self.server.path_of(pod)}/status", {"status": status}, STRATEGIC_PATCH)
+
+    def remove_pod(self, name: str) -> None:
+        """Delete it at once, with its claims, as kubelet and the claim controller would."""
+        for (_, claim), one in list(self.server.objects("resourceclaims").items()):
+            if [owner["name"] for owner in one["metadata"].get("ownerReferences", ())] == [name]:
+                path = f"/apis/resource.k8s.io/v1/namespaces/{NAMESPACE}/resourceclaims/{claim}"
+                self.server.call("PATCH", path, {"metadata": {"finalizers": None}}, MERGE_PATCH)
+        self.server.call("DELETE", f"/api/v1/namespaces/{NAMESPACE}/pods/{name}", {"gracePeriodSeconds": 0})
 
     def bound(self) -> set[str]:
         return {name for (_, name), one in self.server.objects("pods").items() if one["spec"].get("nodeName")}

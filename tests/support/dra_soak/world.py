@@ -13,7 +13,8 @@ from dra_histories.manifests import DRIVER, RACK, classes, node_objects
 from dra_histories.world import LivePod
 from dra_soak.claim_controller import ClaimController
 from dra_soak.cluster_objects import MACHINE_GPUS, MACHINE_RACK, fabric, shared_claim
-from dra_soak.stored import Stored, devices_of, is_finished
+from dra_soak.kubelet import ended, is_finished, started
+from dra_soak.stored import Stored, devices_of
 from dra_soak.virtual_loop import VirtualLoop
 
 LAGS = (0.002, 0.002, 0.02, 0.3, 2.0)
@@ -126,7 +127,8 @@ class SoakWorld:
         if pod.phase:
             return
         self._gone(pod, phase)
-        self._report(pod, phase, {"terminated": {"exitCode": int(phase == "Failed")}})
+        if raw := self._object(pod):
+            self.stored.report(raw, ended(raw, self.stored.timestamp(), int(phase == "Failed")))
         if not stays:
             self.collect(pod)
 
@@ -214,18 +216,8 @@ class SoakWorld:
         pod.owner.wake()
 
     def _run(self, pod: LivePod, is_ready: bool) -> None:  # noqa: FBT001  a timer's argument
-        if pod.is_active and not pod.is_ready and pod.node in self._nodes:
-            self._report(pod, "Running", {"running": {}}, is_ready=is_ready)
-
-    def _report(self, pod: LivePod, phase: str, state: dict, *, is_ready: bool = False) -> None:
-        if (raw := self._object(pod)) is None:
-            return
-        before, now = raw.get("status", {}), self.stored.timestamp()
-        conditions = [one for one in before.get("conditions", ()) if one["type"] != "Ready"]
-        conditions.append({"type": "Ready", "status": str(is_ready), "lastTransitionTime": now})
-        status = {"phase": phase, "conditions": conditions, "startTime": before.get("startTime", now)}
-        status["containerStatuses"] = [{"name": "main", "ready": is_ready, "state": state}]
-        self.stored.patch(raw, {"status": status}, "status")
+        if pod.is_active and not pod.is_ready and pod.node in self._nodes and (raw := self._object(pod)):
+            self.stored.report(raw, started(raw, self.stored.timestamp(), is_ready=is_ready))
 
 
 def _is_ready(pod: dict) -> bool:

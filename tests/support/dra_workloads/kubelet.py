@@ -1,4 +1,4 @@
-"""A stand-in for the kubelets of one life: it starts bound pods, ends deleted ones, and refuses a GPU in use."""
+"""The kubelets of one life on the real server: they start bound pods, end deleted ones, and refuse a GPU in use."""
 
 import datetime as dt
 import time
@@ -6,8 +6,9 @@ from collections.abc import Iterable
 from http import HTTPStatus
 
 from dra_cluster.mirror import CLAIMS, PODS
-from dra_cluster.witness import ENDED, exclusive_devices, named_special_claim
+from dra_cluster.witness import exclusive_devices
 from dra_controlplane.client import STRATEGIC_PATCH, ApiClient, ApiError, Json, path_of
+from dra_soak.kubelet import claim_names, ended, gates_opened, is_finished, is_restarted, started
 from dra_workloads.ground import GPU
 
 ENDING_SECONDS = 1.0
@@ -43,16 +44,13 @@ class Kubelet:
 
     def make_ready(self, pod: Json) -> None:
         """Opens the readiness gates of a running pod."""
-        kinds = ["Ready", *(gate["conditionType"] for gate in pod["spec"]["readinessGates"])]
-        self._request(
-            "PATCH", pod, "status", {"status": {"conditions": [_condition(kind, holds=True) for kind in kinds]}}
-        )
+        self._report(pod, gates_opened(pod, _now()))
 
     def exit(self, pod: Json, code: int) -> None:
         """Ends the pod's container. It is started again if the pod's policy says so."""
-        if pod["spec"]["restartPolicy"] in ({"Always", "OnFailure"} if code else {"Always"}):
+        if is_restarted(pod, code):
             restarts = pod["status"]["containerStatuses"][0]["restartCount"] + 1
-            self._write(pod, "Running", {"running": {"startedAt": _now()}}, restarts)
+            self._report(pod, started(pod, _now(), restarts=restarts))
         else:
             self._end(pod, code)
 
@@ -62,12 +60,11 @@ class Kubelet:
             return
         assert not (twice := devices & self._in_use()), f"{name} was given {twice}, in which another pod runs"
         self._devices[uid] = devices
-        self._write(pod, "Running", {"running": {"startedAt": _now()}})
+        self._report(pod, started(pod, _now()))
 
     def _claimed(self, pod: Json) -> set[object]:
-        names = [one["resourceClaimName"] for one in pod["status"].get("resourceClaimStatuses", ())]
         devices = set()
-        for name in filter(None, [*names, named_special_claim(pod)]):
+        for name in filter(None, claim_names(pod)):
             claim = self._api.find(CLAIMS, name, namespace=pod["metadata"]["namespace"]) or {"status": {}}
             if any(one["uid"] == pod["metadata"]["uid"] for one in claim["status"].get("reservedFor", ())):
                 devices.update(exclusive_devices(claim))
@@ -94,30 +91,16 @@ class Kubelet:
         if time.monotonic() < self._ends_at.setdefault(uid, time.monotonic() + seconds):
             return
         self._ends_at[uid] = float("inf")
-        if uid not in self._over and pod["status"]["phase"] not in ENDED:
+        if uid not in self._over and not is_finished(pod):
             self._end(pod, TERMINATED)
         self._request("DELETE", pod, "", {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
 
     def _end(self, pod: Json, code: int) -> None:
         self._devices.pop(pod["metadata"]["uid"], None)
         self._over.add(pod["metadata"]["uid"])
-        state = {"exitCode": code, "reason": "Error" if code else "Completed", "finishedAt": _now()}
-        self._write(pod, "Failed" if code else "Succeeded", {"terminated": state})
+        self._report(pod, ended(pod, _now(), code))
 
-    def _write(self, pod: Json, phase: str, state: Json, restarts: int = 0) -> None:
-        is_ready, container = phase == "Running", pod["spec"]["containers"][0]
-        status = {
-            "phase": phase,
-            "startTime": pod["status"].get("startTime") or _now(),
-            "conditions": [
-                _condition("ContainersReady", holds=is_ready),
-                _condition("Ready", holds=is_ready and "readinessGates" not in pod["spec"]),
-            ],
-            "containerStatuses": [
-                {key: container[key] for key in ("name", "image")}
-                | {"ready": is_ready, "restartCount": restarts, "state": state}
-            ],
-        }
+    def _report(self, pod: Json, status: Json) -> None:
         self._request("PATCH", pod, "status", {"metadata": {"uid": pod["metadata"]["uid"]}, "status": status})
 
     def _request(self, method: str, pod: Json, subresource: str, body: Json) -> None:
@@ -128,10 +111,6 @@ class Kubelet:
             # The pod is gone, or another has its name by now.
             if error.code not in {HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT} and "metadata.uid" not in error.message:
                 raise
-
-
-def _condition(kind: str, *, holds: bool) -> Json:
-    return {"type": kind, "status": str(holds), "lastTransitionTime": _now()}
 
 
 def _now() -> str:

@@ -4,9 +4,9 @@ from itertools import count
 from math import inf
 
 from dra_histories.checker import events as ev
-from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest
+from dra_histories.manifests import GPU, NAMESPACE, RACK, RESOURCES, VALUES, claim_spec, manifest, reference
 from dra_histories.plans import Wish
-from dra_histories.world import LivePod, World, reference
+from dra_histories.world import LivePod, World
 from dra_scheduling.model.ids import ObjectKey
 
 

@@ -10,7 +10,8 @@ from dra_histories.checker.books import Books, Member, has
 from dra_histories.manifests import DRIVER
 from dra_soak.checker.eviction_rights import DRAINED, EvictionRights, has_ended
 from dra_soak.checker.trouble import Trouble, moments
-from dra_soak.stored import Stored, claim_names, devices_of, is_finished, is_launched, live_machines, machine_limit
+from dra_soak.kubelet import claim_names, is_finished
+from dra_soak.stored import Stored, devices_of, is_launched, live_machines, machine_limit
 
 Faults = Iterator[tuple[str, str]]
 
