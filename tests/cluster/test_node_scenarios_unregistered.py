@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 from dra_cluster.faults import Match
+from dra_cluster.mirror import EVENTS
 from dra_cluster.proxy import Proxy
 from dra_cluster.scene import Scene
 from dra_controlplane.client import path_of
@@ -10,6 +11,7 @@ from dra_controlplane.waiting import clock
 
 SETTINGS = {"registration_timeout_seconds": "2"}
 CREATE = Match(method="POST", path=r"/nodeclaims$")
+FAILURE = "RegistrationFailure"
 
 
 def failures(scene: Scene, kind: str) -> int:
@@ -60,8 +62,14 @@ def test_another_zone_is_tried_before_the_whole_type_is_backed_off(scene: Scene)
     scene.api.patch(path_of("dra-scheduler.dev/v1alpha1/instancetypes", kind), {"spec": {"offerings": offerings}})
     scene.pod("train", limits={"cpu": 1})
 
-    scene.world.told(kind, "RegistrationFailure", "none is made in a (on-demand) until")
-    scene.world.told(kind, "RegistrationFailure", "none is made until")
+    def back_offs() -> list[str]:
+        # Both are told in one Event, so the second message replaces the first.
+        events = (one for _, one in scene.world.mirror.history(EVENTS, "default"))
+        ours = (one for one in events if (one["involvedObject"].get("name"), one["reason"]) == (kind, FAILURE))
+        return list(dict.fromkeys(one["message"].partition(": ")[2].partition(" until")[0] for one in ours))
+
+    scene.world.mirror.until(lambda: "none is made" in back_offs(), f"the whole of {kind} to be backed off")
+    assert back_offs() == ["none is made in a (on-demand)", "none is made"]
 
     scene.until_nothing_remains()
     scene.world.pending("train", "failed to become nodes lately, tried again at")
