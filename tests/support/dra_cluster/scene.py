@@ -166,7 +166,7 @@ class Scene(Planning):
                 path = path_of(PODS, pod["metadata"]["name"], namespace=within)
                 with if_there():
                     self.api.patch(path, {"metadata": {"finalizers": None}})
-        self.api.request("DELETE", path_of(PODS, namespace=within), {"gracePeriodSeconds": 0})
+        self.api.delete_each(PODS, namespace=within, options={"gracePeriodSeconds": 0})
         self.world.mirror.until(lambda: not self.world.mirror.items(PODS, within), "the pods to be gone", seconds=120)
 
     def remains(self) -> list[str]:

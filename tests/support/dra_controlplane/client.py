@@ -159,6 +159,18 @@ class ApiClient:
         """The object or Status that the server answers with; options are a DeleteOptions object."""
         return self.request("DELETE", path_of(resource, name, namespace=namespace), options)
 
+    def delete_each(self, resource: str, *, namespace: str | None = None, options: Json | None = None) -> None:
+        """Deletes all objects, with a request for each.
+
+        To one request for the collection the server answers only after the last object, which may outlast the time-out.
+        """
+        for one in self.items(resource, namespace=namespace):
+            try:
+                self.delete(resource, one["metadata"]["name"], namespace=namespace, options=options)
+            except ApiError as error:
+                if error.code != NOT_FOUND:
+                    raise
+
     def watch(
         self, resource: str, *, namespace: str | None = None, parameters: Mapping[str, str] | None = None
     ) -> Iterator[tuple[str, Json]]:

@@ -99,7 +99,7 @@ class Site:
 
     def leave(self) -> None:
         """Deletes what could disturb other lives, without waiting."""
-        self.api.request("DELETE", path_of(PODS, namespace=self.name), {"gracePeriodSeconds": 0})
+        self.api.delete_each(PODS, namespace=self.name, options={"gracePeriodSeconds": 0})
         for resource, name in dict.fromkeys(self._written):
             if self.api.find(resource, name):
                 self.api.delete(resource, name)
