@@ -13,7 +13,6 @@ from dra_controlplane.client import ApiClient
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.server import ControlPlane
 
-# Also fixtures that tests of one folder use. In a conftest.py there, type checkers would see two modules of one name.
 pytest_plugins = (
     "dra_browser.fixtures",
     "dra_cluster.fixtures",
@@ -43,7 +42,7 @@ ORACLES = frozenset({"kubernetes", "kube_scheduler"})
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--sample", action="store_true", help="leave out further seeds, and what repeats other tests")
+    parser.addoption("--sample", action="store_true", help="leave out further seeds of random tests")
     parser.addoption("--half", choices=("unit", "server"), help="only the tests that need no Go, or only the others")
 
 

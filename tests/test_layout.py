@@ -137,15 +137,6 @@ def test_no_path_of_one_machine_is_named() -> None:
     assert [place for place, line in lines() if MACHINE_PATH.search(line)] == []
 
 
-def test_what_repeats_a_test_in_memory_names_one_that_exists() -> None:
-    tests = project_files(ROOT / "tests", "test_*.py")
-    texts = {path.relative_to(ROOT / "tests").as_posix(): path.read_text() for path in tests}
-    named = [one for text in texts.values() for one in re.findall(r'mark\.repeats\(\s*"(.+)::(.+)"', text)]
-
-    assert named
-    assert [(file, name) for file, name in named if f"def {name}(" not in texts.get(file, "")] == []
-
-
 def test_the_licence_is_there_in_full() -> None:
     licence = (ROOT / "LICENSE").read_text()
 

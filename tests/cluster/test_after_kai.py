@@ -24,7 +24,7 @@ GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
 NAMES = "dra-scheduler,kai-scheduler,default-scheduler"
 
 
-@pytest.fixture(scope="module", autouse=True)
+@pytest.fixture(autouse=True)
 def operator(apart: Cluster) -> Iterator[RunningOperator]:
     running = apart.operators.add(
         "successor", roles="scheduler,binder,podgroups", account="dra-scheduler", scheduler_name=NAMES

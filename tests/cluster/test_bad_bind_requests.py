@@ -150,6 +150,7 @@ def test_a_bind_request_cannot_move_a_bound_pod(world: World) -> None:
     world.remove(PODS, "trainer")
 
 
+@pytest.mark.controlplane
 def test_a_good_bind_request_is_carried_out_whoever_wrote_it(undecided: World, scheduler: RunningOperator) -> None:
     world = undecided
     n1 = world.named("n1")

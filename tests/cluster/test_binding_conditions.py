@@ -110,6 +110,7 @@ def impatient(world: World, operators: Operators, binder: RunningOperator) -> It
     operator.kill()
 
 
+@pytest.mark.controlplane
 def test_a_pod_is_bound_when_its_device_is_ready(world: World) -> None:
     fabric(world)
     world.pod("trainer", from_template("gpu", "gpus"))
@@ -140,6 +141,7 @@ def test_waiting_keeps_no_other_pod_from_being_bound(world: World) -> None:
     world.bound("trainer")
 
 
+@pytest.mark.controlplane
 def test_a_broken_device_is_given_back_and_the_pod_decided_anew(world: World) -> None:
     gpu = fabric(world)
     world.gpu_claim("named", gpu)

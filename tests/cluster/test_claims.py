@@ -23,6 +23,7 @@ def cautious(world: World, operators: Operators, scheduler: RunningOperator) -> 
     operator.kill()
 
 
+@pytest.mark.controlplane
 def test_a_pod_gets_a_device_of_its_template_claim(world: World) -> None:
     node = world.gpu_node("n1", 8)
     world.gpu_template(world.gpu_class())
@@ -70,6 +71,7 @@ def test_the_bind_request_names_the_claim_as_the_pod_does(world: World) -> None:
     assert spec["resourceClaimAllocations"][0]["allocation"]["devices"] == allocation["devices"]
 
 
+@pytest.mark.controlplane
 def test_a_bind_request_belongs_to_its_pod(world: World) -> None:
     world.gpu_node("n1", 1)
     world.gpu_template(world.gpu_class())
@@ -79,6 +81,7 @@ def test_a_bind_request_belongs_to_its_pod(world: World) -> None:
     assert [(owner["kind"], owner["name"], owner["uid"]) for owner in owners] == [("Pod", "trainer", uid)]
 
 
+@pytest.mark.controlplane
 def test_a_pod_that_comes_before_its_template_waits_for_it(world: World) -> None:
     node = world.gpu_node("n1", 1)
     gpu = world.gpu_class()
@@ -130,6 +133,7 @@ def test_containers_and_pods_share_one_device_of_one_claim(world: World) -> None
     assert world.bound("third") == node
 
 
+@pytest.mark.controlplane
 def test_a_shared_claim_is_held_until_its_last_pod_ends(world: World) -> None:
     world.gpu_node("n1", 1)
     gpu = world.gpu_class()

@@ -62,6 +62,7 @@ def wants_one(world: World) -> None:
 
 
 @pytest.mark.parametrize("effect", ["NoSchedule", "NoExecute"])
+@pytest.mark.controlplane
 def test_a_rule_keeps_a_pod_pending_until_it_goes(ruled: World, scheduler: RunningOperator, effect: str) -> None:
     wants_one(ruled)
     name = taint(ruled, "maintenance", effect, known_to=scheduler)
@@ -140,6 +141,7 @@ def test_a_cluster_without_rules_is_served_all_the_same(apart: Cluster, site: Wo
 
 
 @pytest.mark.parametrize("command", [BY_KOPF, BY_PROGRAM], ids=["kopf run", "dra-operator"])
+@pytest.mark.controlplane
 def test_rules_are_read_in_the_version_that_there_is(apart: Cluster, site: World, command: tuple[str, ...]) -> None:
     operator = apart.operator(f"ruled-{len(command)}", command)
     wants_one(site)
@@ -154,6 +156,7 @@ def test_rules_are_read_in_the_version_that_there_is(apart: Cluster, site: World
     operator.kill()
 
 
+@pytest.mark.controlplane
 def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Cluster) -> None:
     discovery = Match(method="GET", path=f"{GROUP}/v1(beta2)?$")
     operator = apart.operator("upgraded", LOOKING_OFTEN)

@@ -33,6 +33,7 @@ def cores(scene: Scene, count: int) -> Json:
     return scene.group("gpu", count, nodeAllocatableResources={"cpu": {"mapping": {"deviceMultiplier": "8"}}})
 
 
+@pytest.mark.controlplane
 def test_nodes_have_room_for_what_devices_take_of_them_besides_what_pods_request(scene: Scene) -> None:
     scene.open_pool()
     scene.machine("small", cores(scene, 2), capacity={"cpu": 8})

@@ -8,6 +8,8 @@ from dra_cluster.play import Play
 from dra_cluster.world import World
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
+pytestmark = pytest.mark.controlplane
+
 
 def test_the_pods_status_says_what_its_claims_take(apart: Cluster, site: World) -> None:
     if NODE_ALLOCATABLE not in apart.gates:

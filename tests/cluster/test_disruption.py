@@ -33,6 +33,7 @@ def says_why_it_goes(proxy: Proxy, node: str, reason: str) -> bool:
     return any(0 < one.status < REFUSED for one in proxy.writes(said))
 
 
+@pytest.mark.controlplane
 def test_a_node_is_replaced_by_a_cheaper_one_which_goes_once_it_is_empty(stage: Stage, proxy: Proxy) -> None:
     before = oversized(stage)
 

@@ -1,3 +1,5 @@
+import pytest
+
 from dra_builders import manifests
 from dra_builders.manifests import container
 from dra_cluster.mirror import BIND_REQUESTS, CLAIMS, PODS
@@ -23,6 +25,7 @@ def requested(claim: dict[str, object]) -> dict[str, int]:
     return {str(one["name"]): one["exactly"].get("count", 1) for one in spec["devices"]["requests"]}
 
 
+@pytest.mark.controlplane
 def test_an_extended_resource_becomes_one_claim_of_the_pod(world: World) -> None:
     node = world.gpu_node("n1", 4)
     world.gpu_class(extended=world.resource)
@@ -176,6 +179,7 @@ def test_implicit_names_tell_classes_of_one_extended_name_apart(world: World, sc
     assert (devices(world.special_claim("old")), devices(world.special_claim("new"))) == (["old"], ["new"])
 
 
+@pytest.mark.controlplane
 def test_init_containers_leave_their_devices_to_those_that_come_later(world: World) -> None:
     node = world.gpu_node("n1", 3)
     world.gpu_class(extended=world.resource)

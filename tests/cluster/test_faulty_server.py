@@ -11,6 +11,7 @@ from dra_cluster.world import World, consumers
 
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("write", WRITES)
+@pytest.mark.some_on_server(every=7)
 def test_a_pod_is_bound_once_whatever_a_write_meets(world: World, proxy: Proxy, write: str, fault: str) -> None:
     rule = proxy.disturb(WRITES[write], FAULTS[fault])
     begin_bind(world)
@@ -20,6 +21,7 @@ def test_a_pod_is_bound_once_whatever_a_write_meets(world: World, proxy: Proxy, 
 
 
 @pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.some_on_server(every=6)
 def test_a_pod_is_decided_once_whatever_the_decision_meets(world: World, proxy: Proxy, fault: str) -> None:
     rule = proxy.disturb(DECISION, FAULTS[fault])
     begin_bind(world)
@@ -43,6 +45,7 @@ def test_no_consumer_is_lost_when_two_pods_reserve_one_claim(world: World, proxy
     rule.wait()
 
 
+@pytest.mark.controlplane
 def test_a_bind_that_keeps_failing_is_undone_and_says_so(world: World, proxy: Proxy) -> None:
     with proxy.disturbed(WRITES["bind"], answer(500)):
         begin_bind(world)

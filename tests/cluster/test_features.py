@@ -137,6 +137,7 @@ def test_a_device_that_shrinks_below_what_its_pods_have_takes_no_more_until_they
     world.bound("more")
 
 
+@pytest.mark.controlplane
 def test_admin_access_is_given_while_the_namespace_has_its_label(world: World, scheduler: RunningOperator) -> None:
     node = world.gpu_node("n1", 1)
     gpu = world.gpu_class()
@@ -170,6 +171,7 @@ def create_watch(world: World, gpu: str) -> bool:
     return True
 
 
+@pytest.mark.controlplane
 def test_a_pod_is_evicted_from_a_tainted_device_which_nobody_gets_then(
     world: World, scheduler: RunningOperator
 ) -> None:

@@ -1,10 +1,14 @@
 """From KAI's annotations to a bound pod, with the shipped policies and rights."""
 
+import pytest
+
 from dra_builders import manifests
 from dra_cluster.mirror import CLAIMS, PODS
 from dra_cluster.world import World
 from dra_controlplane.installation import fraction_policies
 from dra_controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.controlplane
 
 TEMPLATES = "resource.k8s.io/v1/resourceclaimtemplates"
 

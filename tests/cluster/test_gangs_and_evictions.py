@@ -124,6 +124,7 @@ def assert_bound(world: World, names: str = "ab") -> None:
     assert world.bound_pods() == list(names)
 
 
+@pytest.mark.controlplane
 def test_the_minimum_is_prepared_and_bound_before_the_surplus(apart: Cluster, world: World) -> None:
     hold = Hold()
     apart.proxy.disturb(BINDING, hold.before())
@@ -165,6 +166,7 @@ def test_a_throttled_write_to_a_shared_claim_does_not_stall_the_binder(apart: Cl
     assert rule.hits == 1
 
 
+@pytest.mark.controlplane
 def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Cluster, world: World) -> None:
     entry = manifests.from_template("gpu", world.gpu_template(world.gpu_class(stem="any")))
     spec = {"schedulingPolicy": {"gang": {"minCount": 3}}, "resourceClaims": [entry]}
@@ -179,6 +181,7 @@ def test_the_claim_of_a_kubernetes_pod_group_is_reserved_for_the_group(apart: Cl
     assert [names for names, _ in groupby(map(consumers, history))] == [[], ["workers"], [], ["workers"]]
 
 
+@pytest.mark.controlplane
 def test_the_claim_of_a_group_moves_with_its_replacement_and_goes_to_a_preemptor(
     world: World, binder: RunningOperator
 ) -> None:
@@ -255,6 +258,7 @@ def test_a_promise_is_withdrawn_with_its_node(world: World) -> None:
 
 
 @pytest.mark.parametrize(("allowed", "evicted"), [(0, []), (1, ["x"])])
+@pytest.mark.controlplane
 def test_a_budget_that_comes_after_the_decision_is_respected(
     apart: Cluster, world: World, allowed: int, evicted: list[str]
 ) -> None:
@@ -273,6 +277,7 @@ def test_a_budget_that_comes_after_the_decision_is_respected(
     wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
 
 
+@pytest.mark.controlplane
 def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
     apart: Cluster, world: World, scheduler: RunningOperator
 ) -> None:
@@ -298,6 +303,7 @@ def test_a_budget_is_violated_only_with_the_right_of_the_overlay(
         forcing.kill()
 
 
+@pytest.mark.controlplane
 def test_a_victim_that_an_admission_policy_protects_is_named_and_passed_over(world: World) -> None:
     add_victims(world, grace=600)
     world.patch_status(PODS, "y", {"startTime": "2099-01-01T00:00:00Z"})  # The youngest is the first choice.
@@ -322,6 +328,7 @@ BUDGET_SPECS = {
 POD_STATES = {"ready": "Running", "ready2": "Running", "unready": "Running", "pending": "Pending", "done": "Failed"}
 
 
+@pytest.mark.controlplane
 def test_budgets_are_counted_and_applied_as_the_server_does(world: World) -> None:
     for app, (state, phase) in ((app, item) for app in BUDGET_SPECS for item in POD_STATES.items()):
         pod = manifests.pod(f"{app}-{state}", nodeName=world.named("n1"), schedulerName="other")
@@ -386,6 +393,7 @@ def with_port(pod: Json) -> Json:
 
 
 @pytest.mark.parametrize(("names", "text"), [("a", "exceeded quota"), ("ab", "it takes 2 of count/resourceclaims")])
+@pytest.mark.controlplane
 def test_nobody_is_evicted_for_claims_that_a_quota_refuses(world: World, names: str, text: str) -> None:
     add_plain_victim(world)
     limit_claims(world, hard=len(names), used=1)
@@ -403,6 +411,7 @@ def test_nobody_is_evicted_for_claims_that_a_quota_refuses(world: World, names: 
     wait_until(lambda: terminating(world) == ["x"], "the eviction")
 
 
+@pytest.mark.controlplane
 def test_a_full_quota_does_not_protect_the_victims_that_fill_it(world: World) -> None:
     add_victims(world, grace=600)
     limit_claims(world, hard=3, used=3)
@@ -412,6 +421,7 @@ def test_a_full_quota_does_not_protect_the_victims_that_fill_it(world: World) ->
     wait_until(lambda: terminating(world) == ["x", "y"], "the evictions")
 
 
+@pytest.mark.controlplane
 def test_nobody_is_evicted_for_a_pod_whose_binding_is_refused(world: World) -> None:
     add_victims(world, grace=600)
     with admission.refused(world, "a", "Binding"):
@@ -471,6 +481,7 @@ def test_a_gang_that_never_gets_ready_is_freed_and_backs_off_across_a_restart(
         timed.kill()
 
 
+@pytest.mark.controlplane
 def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World, scheduler: RunningOperator) -> None:
     def counted() -> int:
         records = world.api.items(RECORDS, namespace=world.namespace)
@@ -499,6 +510,7 @@ def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World
 
 
 @pytest.mark.parametrize("crd", ["ours", "KAI's"])
+@pytest.mark.controlplane
 def test_a_promise_with_4000_victims_is_stored_whole(apart: Cluster, world: World, crd: str) -> None:
     request = large_promise(4_000, world.namespace)
     with kai_schema(apart.api, "BindRequest") if crd != "ours" else nullcontext():
@@ -654,6 +666,7 @@ def test_replicas_finish_each_others_evictions_and_bindings(
     assert_bound(world)
 
 
+@pytest.mark.controlplane
 def test_the_binder_of_0_1_0_refuses_gangs_and_promises(
     apart: Cluster, world: World, binder: RunningOperator, tmp_path: Path
 ) -> None:
@@ -688,6 +701,7 @@ def kai_crd(apart: Cluster) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("kai_crd")
+@pytest.mark.controlplane
 def test_with_kais_crd_a_gang_preempts_fails_as_a_whole_and_is_bound_again(apart: Cluster, world: World) -> None:
     add_victims(world)
     apart.proxy.disturb(BINDING, answer(403))
@@ -699,6 +713,7 @@ def test_with_kais_crd_a_gang_preempts_fails_as_a_whole_and_is_bound_again(apart
     assert "gang" not in world.request("a")["spec"]
 
 
+@pytest.mark.controlplane
 def test_an_unhealthy_device_is_named_on_its_group_and_pod_until_it_recovers(
     world: World, scheduler: RunningOperator
 ) -> None:

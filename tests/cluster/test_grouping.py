@@ -28,7 +28,7 @@ MINIMUM = "kai.scheduler/batch-min-member"
 PATIENCE = 90.0
 
 
-@pytest.fixture(scope="module", autouse=True)
+@pytest.fixture(autouse=True)
 def operator(apart: Cluster) -> Iterator[RunningOperator]:
     running = apart.operator("gangs")
     yield running
@@ -106,6 +106,7 @@ def test_without_the_role_only_gangs_wait(site: World, grouper: RunningOperator)
     assert not any(pod["metadata"].get("annotations") for pod in site.mirror.items(PODS, site.namespace))
 
 
+@pytest.mark.controlplane
 def test_a_job_starts_whole_and_is_evicted_when_stale(
     site: World, grouper: RunningOperator, operator: RunningOperator
 ) -> None:
@@ -131,6 +132,7 @@ def test_a_job_starts_whole_and_is_evicted_when_stale(
     site.mirror.until(lambda: all("deletionTimestamp" in site.find_pod(one)["metadata"] for one in others), "evictions")
 
 
+@pytest.mark.controlplane
 def test_a_group_follows_the_annotation_of_its_job(site: World, grouper: RunningOperator) -> None:
     grouper.run()
     site.node("n")
@@ -147,6 +149,7 @@ def test_a_group_follows_the_annotation_of_its_job(site: World, grouper: Running
     wait_until(lambda: not groups(site), "the group to be collected", seconds=PATIENCE)
 
 
+@pytest.mark.controlplane
 def test_job_sets_are_watched_while_their_crd_exists(site: World, grouper: RunningOperator) -> None:
     grouper.run()
     process, start = grouper.pid, grouper.log_size()
@@ -168,6 +171,7 @@ def test_job_sets_are_watched_while_their_crd_exists(site: World, grouper: Runni
     assert (grouper.pid, grouper.ask("/readyz")[0]) == (process, 200)
 
 
+@pytest.mark.controlplane
 def test_a_pod_follows_the_label_of_its_workflow(
     site: World, grouper: RunningOperator, operator: RunningOperator
 ) -> None:
@@ -193,6 +197,7 @@ def kai_crds(apart: Cluster) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("kai_crds")
+@pytest.mark.controlplane
 def test_with_kais_crds_device_quotas_hold_and_pruned_fields_are_not_written_again(
     apart: Cluster, site: World, grouper: RunningOperator, operator: RunningOperator
 ) -> None:
@@ -250,6 +255,7 @@ def kubernetes_group(site: World, *claims: Json, **spec: object) -> None:
     site.create({"apiVersion": group_api(), "kind": "PodGroup", "metadata": {"name": "g"}, "spec": spec})
 
 
+@pytest.mark.controlplane
 def test_a_waiting_group_has_its_place_in_its_status_until_it_starts(site: World) -> None:
     site.gpu_node("n", 1)
     gpu = manifests.from_template("gpu", site.gpu_template(site.gpu_class()))
@@ -274,6 +280,7 @@ def test_a_waiting_group_has_its_place_in_its_status_until_it_starts(site: World
     assert ("line" in status, [one["type"] for one in status["conditions"]]) == (False, ["Scheduled"])
 
 
+@pytest.mark.controlplane
 def test_a_group_of_kubernetes_waits_for_one_domain(site: World) -> None:
     resource = f"{group_api()}/podgroups"
     for name in ("a1", "b1"):
@@ -289,6 +296,7 @@ def test_a_group_of_kubernetes_waits_for_one_domain(site: World) -> None:
     assert condition(site, "Scheduled", resource)["type"] == expected
 
 
+@pytest.mark.controlplane
 def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
     site.gpu_node("small", 1, resources={"pods": "1"})
     large = site.gpu_node("large", 1)
@@ -301,6 +309,7 @@ def test_the_claim_of_a_group_is_reserved_for_the_group(site: World) -> None:
     assert [(one["resource"], one["name"]) for one in claim["status"]["reservedFor"]] == [("podgroups", "g")]
 
 
+@pytest.mark.controlplane
 def test_a_composite_group_starts_whole_and_each_child_has_its_own_claim(site: World) -> None:
     if group_api().endswith("v1alpha2"):
         pytest.skip("CompositePodGroups came with Kubernetes 1.37")
@@ -328,6 +337,7 @@ def test_a_composite_group_starts_whole_and_each_child_has_its_own_claim(site: W
     assert sorted((one["resource"], one["name"]) for one in users) == [("podgroups", "a"), ("podgroups", "b")]
 
 
+@pytest.mark.controlplane
 def test_the_status_of_a_group_of_5000_subgroups_is_written(site: World) -> None:
     site.node("n")
     parts = {f"segment-{number}": {"min": 1} for number in range(5_000)}

@@ -11,6 +11,7 @@ NOT_PUBLISHED = "DRADriverPoolsNotPublished"
 UNKNOWN, TRUE, FALSE = "Unknown", "True", "False"
 
 
+@pytest.mark.controlplane
 def test_a_node_claim_becomes_a_ready_node_with_complete_pools(kwok: Kwok) -> None:
     kwok.machines.instance_type(count=200)
     name = kwok.claim("n")
@@ -24,6 +25,7 @@ def test_a_node_claim_becomes_a_ready_node_with_complete_pools(kwok: Kwok) -> No
     assert {one["type"]: one["status"] for one in node["status"]["conditions"]}["Ready"] == TRUE
 
 
+@pytest.mark.controlplane
 def test_a_ready_node_has_the_csi_drivers_of_its_type(kwok: Kwok) -> None:
     kwok.machines.instance_type(volumeAttachLimits={"ebs.csi.aws.com": 25})
     name = kwok.claim("n")
@@ -99,6 +101,7 @@ def test_devices_that_are_missing_show_after_the_gate(kwok: Kwok) -> None:
     kwok.machines.until(name, "DevicesAsPromised", FALSE, "DevicesMissing", "gpu-129")
 
 
+@pytest.mark.controlplane
 def test_a_driver_that_restarts_publishes_a_new_generation(kwok: Kwok) -> None:
     kwok.machines.instance_type(count=130)
     name = kwok.claim("n")
@@ -140,6 +143,7 @@ def test_a_node_claim_without_capacity_is_given_up_and_says_why(kwok: Kwok) -> N
     kwok.machines.gone(name)
 
 
+@pytest.mark.controlplane
 def test_pods_run_succeed_and_go(kwok: Kwok) -> None:
     world = kwok.machines.world
     kwok.machines.instance_type()
@@ -172,6 +176,7 @@ def test_pods_of_other_nodes_are_left_alone(kwok: Kwok) -> None:
     assert kwok.lease(theirs) == {}
 
 
+@pytest.mark.controlplane
 def test_a_machine_is_removed_with_all_that_it_had(kwok: Kwok) -> None:
     world = kwok.machines.world
     kwok.machines.instance_type(count=130)

@@ -30,6 +30,7 @@ def impatient(
     operator.kill()
 
 
+@pytest.mark.controlplane
 def test_a_driver_that_never_publishes_costs_its_node_and_gives_the_type_a_rest(
     machines: Machines, impatient: RunningOperator
 ) -> None:
@@ -85,6 +86,7 @@ def test_a_machine_without_a_node_is_deleted_and_gives_its_type_a_rest(
     assert (status["registrationFailures"], status.get("deviceFailures")) == (1, None)
 
 
+@pytest.mark.controlplane
 def test_beside_karpenter_only_the_startup_taint_is_ours(
     operators: Operators, machines: Machines, nodeclaims: RunningOperator
 ) -> None:

@@ -43,6 +43,7 @@ def put_pod(world: World, name: str, node: str, **metadata: Json) -> None:
     world.patch_status(PODS, name, {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]})
 
 
+@pytest.mark.controlplane
 def test_a_node_is_registered_with_all_that_its_claim_says(machines: Machines) -> None:
     machines.instance_type()
     taint = {"key": "example.com/mine", "value": "x", "effect": "NoSchedule"}
@@ -84,6 +85,7 @@ def test_a_node_opens_step_by_step_in_the_order_of_the_checks(machines: Machines
 
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", WRITES)
+@pytest.mark.some_on_server(every=20)
 def test_a_life_goes_on_where_a_killed_process_left_it(
     machines: Machines, proxy: Proxy, nodeclaims: RunningOperator, write: str, moment: str
 ) -> None:
@@ -134,6 +136,7 @@ def test_a_write_that_fails_is_made_good(machines: Machines, proxy: Proxy, fault
     assert machines.world.mirror.until(lambda: not machines.world.find_pod("worker"), "the pod to be gone")
 
 
+@pytest.mark.controlplane
 def test_a_budget_holds_a_node_until_its_pod_may_go(machines: Machines) -> None:
     world = machines.world
     name = run_through(machines)
@@ -162,6 +165,7 @@ def budget_status(*, allowed: int) -> Json:
     return {"disruptionsAllowed": allowed, "observedGeneration": 1, **counts}
 
 
+@pytest.mark.controlplane
 def test_a_grace_period_ends_what_a_budget_protects(machines: Machines) -> None:
     world = machines.world
     machines.instance_type()
@@ -236,6 +240,7 @@ def change(machines: Machines, *, price: str, limit: str) -> None:
     machines.api.patch(path_of(POOLS, machines.pool), {"spec": {"limits": {"cpu": limit}}})
 
 
+@pytest.mark.controlplane
 def test_pools_and_types_show_what_they_have(machines: Machines) -> None:
     machines.instance_type(count=3)
     machines.node_pool()

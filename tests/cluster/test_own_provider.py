@@ -3,6 +3,7 @@
 import asyncio
 import sys
 
+import pytest
 import yaml
 
 from dra_cluster.machines import NODE_CLAIMS, TYPES
@@ -10,6 +11,8 @@ from dra_cluster.world import NODES
 from dra_controlplane.client import path_of
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_operating.provider_rigs import ServerCloud, node_of, page_block
+
+pytestmark = pytest.mark.controlplane
 
 ACCOUNT = "dra-provider-example"
 RBAC = "rbac.authorization.k8s.io"

@@ -31,6 +31,7 @@ def of_first(world: World, subresource: str) -> Match:
     return Match(path=f"{world.namespace}/pods/first/{subresource}")
 
 
+@pytest.mark.controlplane
 def test_a_plain_pod_costs_one_write_and_needs_no_binder(
     world: World, node: str, proxy: Proxy, binder: RunningOperator
 ) -> None:
@@ -92,6 +93,7 @@ def test_a_scheduler_that_is_killed_after_a_binding_finds_it(
     assert world.bound_pods() == ["first"]
 
 
+@pytest.mark.controlplane
 def test_a_condition_that_the_binding_overtakes_is_not_written(world: World, proxy: Proxy) -> None:
     hold = Hold()
     proxy.disturb(of_first(world, "status"), hold.before())

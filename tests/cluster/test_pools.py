@@ -70,6 +70,7 @@ def forty(world: World) -> str:
 
 
 @pytest.mark.parametrize(("counts", "total"), [((32,), 32), ((20, 12), 32)], ids=str)
+@pytest.mark.controlplane
 def test_thirty_two_devices_fit_in_a_claim(world: World, counts: tuple[int, ...], total: int) -> None:
     node = forty(world)
     gpu = world.gpu_class()

@@ -1,3 +1,5 @@
+import pytest
+
 from dra_builders import manifests
 from dra_builders.manifests import request
 from dra_cluster.binds import POD, WRITES, begin_bind
@@ -7,6 +9,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.waiting import wait_until
+
+pytestmark = pytest.mark.controlplane
 
 QUOTAS = "v1/resourcequotas"
 

@@ -18,6 +18,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_scheduling.cycle.replay import replay
 
+pytestmark = pytest.mark.controlplane
+
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 

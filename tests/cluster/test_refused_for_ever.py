@@ -1,5 +1,7 @@
 import itertools
 
+import pytest
+
 from dra_builders import manifests
 from dra_cluster.admission import REASON, refused
 from dra_cluster.faults import Match
@@ -7,6 +9,8 @@ from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.cycle.queue import backoff
+
+pytestmark = pytest.mark.controlplane
 
 TRIES = 4
 # Statuses say when something failed in whole seconds.

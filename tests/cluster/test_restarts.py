@@ -45,6 +45,7 @@ def test_a_scheduler_that_is_killed_while_it_writes_decides_once(
     assert len(uids) == 1
 
 
+@pytest.mark.controlplane
 def test_a_crowd_is_bound_over_a_crash_of_everything(
     world: World, proxy: Proxy, scheduler: RunningOperator, binder: RunningOperator
 ) -> None:

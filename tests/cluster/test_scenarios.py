@@ -1,3 +1,5 @@
+"""The scenarios with the whole operator."""
+
 from collections.abc import Iterator
 
 import pytest
@@ -11,6 +13,8 @@ from dra_scenarios.on_server import ServerRun
 from dra_scenarios.scenario import Scenario, Step, differences, scenarios
 
 SCENARIOS = scenarios("onServer")
+# Kubernetes' own controller evicts from tainted devices.
+ON_SERVER = {"S40": [pytest.mark.controlplane]}
 
 
 @pytest.fixture
@@ -20,14 +24,23 @@ def both_roles(apart: Cluster) -> Iterator[RunningOperator]:
     operator.kill()
 
 
-@pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" not in one.world], ids=str)
-def test_on_an_api_server(
+@pytest.mark.some_on_server(every=10)
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        pytest.param(one, id=one.name, marks=ON_SERVER.get(one.name.split()[0], ()))
+        for one in SCENARIOS
+        if "native" not in one.world
+    ],
+)
+def test_a_scenario_comes_true(
     world: World, scheduler: RunningOperator, binder: RunningOperator, scenario: Scenario
 ) -> None:
     wait_until_free(world, scheduler)
     play(scenario, world, scheduler, binder)
 
 
+@pytest.mark.controlplane
 @pytest.mark.parametrize("scenario", [one for one in SCENARIOS if "native" in one.world], ids=str)
 def test_on_a_server_with_pod_groups_of_kubernetes(
     site: World, both_roles: RunningOperator, scenario: Scenario

@@ -1,3 +1,5 @@
+import pytest
+
 from dra_builders import manifests
 from dra_builders.manifests import HOSTNAME, from_claim, from_template, numbered
 from dra_cluster.operators import RunningOperator
@@ -106,6 +108,7 @@ def test_claims_that_are_in_two_zones_cannot_meet_in_one_pod(world: World) -> No
     world.pending("both", "0/2 nodes fit", zones[0], zones[1])
 
 
+@pytest.mark.controlplane
 def test_a_device_that_may_be_shared_serves_two_claims(world: World) -> None:
     node = world.node("n1")
     world.publish(node, [{**manifests.device("gpu-0"), "allowMultipleAllocations": True}])

@@ -2,11 +2,15 @@
 
 import json
 
+import pytest
+
 from dra_builders.manifests import from_template
 from dra_cases.command import dra
 from dra_cluster.world import OF_CLUSTER
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.times import seconds_of
+
+pytestmark = pytest.mark.controlplane
 
 
 def test_a_pod_that_runs_through_a_crash_is_counted_once_for_every_second(site, apart):

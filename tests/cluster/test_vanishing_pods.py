@@ -56,6 +56,7 @@ def test_a_new_pod_of_the_same_name_starts_clean(world: World, proxy: Proxy, ste
     assert sorted(name for claim in claims for name in devices(claim)) == ["gpu-0", "gpu-1", "gpu-2"]
 
 
+@pytest.mark.controlplane
 def test_a_claim_that_others_use_keeps_its_devices(world: World, proxy: Proxy) -> None:
     hold = Hold()
     begin_bind_with_named_claim(world)

@@ -17,6 +17,8 @@ from dra_controlplane.client import path_of
 from dra_scheduling.cycle.replay import replay
 from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
 
+pytestmark = pytest.mark.controlplane
+
 EVICTION = Match(method="POST", path="/eviction$")
 KINDS = ("ReplicaSet", "StatefulSet")
 

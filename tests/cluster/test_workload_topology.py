@@ -14,6 +14,8 @@ from dra_cluster.storage import Storage, segment_of
 from dra_cluster.world import NODES, World
 from dra_controlplane.client import Json, path_of
 
+pytestmark = pytest.mark.controlplane
+
 AddNodes = Callable[..., None]
 REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"

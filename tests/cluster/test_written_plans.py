@@ -27,6 +27,7 @@ def pod_with(planning: Planning, name: str, *claims: Json, cpu: int = 1) -> None
     planning.world.pod(name, *claims, limits={"cpu": cpu})
 
 
+@pytest.mark.controlplane
 def test_a_pod_gets_one_node_claim_for_the_only_type_that_serves_it(planning: Planning) -> None:
     world = planning.world
     planning.instance_type("plain")
@@ -79,6 +80,7 @@ def test_pods_of_one_claim_wait_for_one_node_and_who_does_not_fit_there_for_none
     assert len(planning.claims()) == 1
 
 
+@pytest.mark.controlplane
 def test_a_later_pod_joins_the_node_that_is_on_its_way(planning: Planning) -> None:
     planning.instance_type("both", gpu=8, nic=4)
     pod_with(planning, "a", shared(planning, "first"))

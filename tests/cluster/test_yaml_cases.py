@@ -1,4 +1,4 @@
-"""The cases of the library on a real API server: decided as they say, and carried out to the letter."""
+"""The cases of the library with the whole operator: decided as they say, and carried out to the letter."""
 
 from collections.abc import Iterator
 
@@ -16,6 +16,17 @@ CASES = [case for case in cases() if not case.expectation.offline]
 SWITCHED = [case for case in CASES if case.expectation.feature_gates]
 ONCE = [case for case in CASES if case not in SWITCHED and not case.expectation.again]
 TWICE = [case for case in CASES if case not in SWITCHED and case.expectation.again]
+STORAGE = {"PersistentVolume", "PersistentVolumeClaim", "StorageClass"}
+
+
+def where_they_run(chosen: list[Case]) -> list:
+    """Only the real server has a controller for volumes, and admission that gives a pod its overhead."""
+
+    def needs_server(body) -> bool:
+        return body["kind"] in STORAGE or (body["kind"] == "Pod" and "overhead" in body["spec"])
+
+    real = pytest.mark.controlplane
+    return [pytest.param(one, id=one.name, marks=[real] * any(map(needs_server, one.objects))) for one in chosen]
 
 
 @pytest.fixture
@@ -28,23 +39,24 @@ def empty(world: World, scheduler: RunningOperator) -> Iterator[World]:
     world.leave()
 
 
-@pytest.mark.parametrize("case", ONCE, ids=[case.name for case in ONCE])
-def test_a_case_comes_true_on_an_api_server(
-    empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
-) -> None:
+@pytest.mark.some_on_server(every=5)
+@pytest.mark.parametrize("case", where_they_run(ONCE))
+def test_a_case_comes_true(empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case) -> None:
     play = Play(empty, case)
     play.set_up(scheduler, binder)
 
     assert play.pods_come() == []
 
 
-@pytest.mark.parametrize("case", TWICE, ids=[case.name for case in TWICE])
+@pytest.mark.some_on_server(every=5)
+@pytest.mark.parametrize("case", where_they_run(TWICE))
 def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case
 ) -> None:
     comes_true_twice(empty, case, scheduler, binder)
 
 
+@pytest.mark.controlplane
 @pytest.mark.parametrize("case", SWITCHED, ids=[case.name for case in SWITCHED])
 def test_a_case_with_gates_of_its_own_comes_true_where_they_are_on(apart: Cluster, site: World, case: Case) -> None:
     if not case.expectation.feature_gates.keys() <= apart.gates.keys():

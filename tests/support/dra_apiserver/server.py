@@ -222,16 +222,12 @@ class MemoryServer:
         elif method == "POST" and subresource == "eviction":
             options = body.get("deleteOptions") or {}
             self._pods.evict(key, options, is_dry=is_dry or bool(options.get("dryRun")))
-        elif method == "DELETE" and not key[1]:
-            for one in listed(self.store, kind, selection(kind, key[0], query), query, JSON)["items"]:
-                self._delete(kind, key_of(one), body or query)
-            return 200, success(200)
+        elif method == "DELETE":
+            return 200, self._delete(kind, key, body or query) if key[1] else self._delete_all(address, body or query)
         elif bool(key[1]) == (method == "POST"):
             raise StatusError(405, "MethodNotAllowed", "the server does not allow this method on the resource")
         elif method == "POST":
             return 201, self._create(kind, _placed(body, kind, key), is_dry=is_dry)
-        elif method == "DELETE":
-            return 200, self._delete(kind, key, body or query)
         elif method == "PUT":
             return self._replace(address, _placed(body, kind, key))
         else:
@@ -251,6 +247,13 @@ class MemoryServer:
         before = self._writes.found(kind, key, options.get("preconditions"))
         value, is_gone = self._writes.delete(kind, before, options, is_dry=bool(options.get("dryRun")))
         return success(200) if is_gone and kind.name not in _SHOWN_WHEN_DELETED else value
+
+    def _delete_all(self, address: _Address, options: Json) -> Json:
+        kind, key, _, query = address
+        found = listed(self.store, kind, selection(kind, key[0], query), query, JSON)
+        for one in found["items"]:
+            self._delete(kind, key_of(one), options)
+        return found
 
     def _replace(self, address: _Address, value: Json) -> Answer:
         kind, key, subresource, query = address

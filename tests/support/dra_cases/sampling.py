@@ -11,18 +11,16 @@ PROFILE = "sample"
 EVERY = 3
 
 
-def sample_size(count: int) -> int:
-    """How many of its seeds or examples a long random test plays: all, or with `--sample` the first third."""
-    return math.ceil(count / EVERY) if settings.get_current_profile_name() == PROFILE else count
+def sample_size(count: int, every: int = EVERY) -> int:
+    """How many of its seeds or examples a long random test plays: all, or with `--sample` one of `every`."""
+    return math.ceil(count / every) if settings.get_current_profile_name() == PROFILE else count
 
 
 def beyond_the_sample(items: Sequence[pytest.Item]) -> Iterator[pytest.Item]:
-    """The tests that are marked `repeats`, and all but every so many cases of those that are marked `sampled`."""
+    """All but every so many cases of the tests that are marked `sampled`."""
     cases: Counter[str] = Counter()
     for item in items:
-        if item.get_closest_marker("repeats"):
-            yield item
-        elif mark := item.get_closest_marker("sampled"):
+        if mark := item.get_closest_marker("sampled"):
             test = item.nodeid.partition("[")[0]
             if cases[test] % mark.kwargs["every"]:
                 yield item

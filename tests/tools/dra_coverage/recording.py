@@ -15,6 +15,9 @@ def start(root: str, log: str) -> None:
     """Records from now on, also in forks of this process. Each place costs one call."""
     monitoring = sys.monitoring
     tool, events = monitoring.COVERAGE_ID, monitoring.events
+    # Python reads the .pth files of an environment twice.
+    if monitoring.get_tool(tool):
+        return
     folders = tuple(f"{root}/{folder}/" for folder in PRODUCT)
     descriptor = os.open(log, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 
