@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from dra_apiserver.contract import Conversation, RealConversation
 from dra_apiserver.served_kinds import usual_kinds
 from dra_apiserver.server import APPLY_PATCH
-from dra_cluster.apart import Apart
+from dra_cluster.cluster import Cluster
 from dra_cluster.namespaces import own_namespace
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Json
 from dra_kube.errors import BudgetError, ConflictError, MissingError
@@ -420,7 +420,7 @@ async def test_the_server_in_memory_keeps_the_contract(name: str) -> None:
 
 
 @pytest.fixture
-def real(apart: Apart) -> Iterator[RealConversation]:
+def real(apart: Cluster) -> Iterator[RealConversation]:
     with own_namespace(apart.api) as namespace:
         yield RealConversation(namespace, apart.api)
 

@@ -44,6 +44,7 @@ def test_the_device_of_a_force_deleted_pod_stays_taken_over_a_restart(site, oper
     site.pending("next", "cool-down", "old was deleted while its containers were running")
 
 
+@pytest.mark.controlplane
 def test_a_replacement_gets_its_place_over_a_restart(site, operator):
     node = site.gpu_node("n1", 2)
     site.gpu_template(site.gpu_class())

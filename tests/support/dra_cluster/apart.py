@@ -35,9 +35,6 @@ def group_api() -> str:
     return f"scheduling.k8s.io/{'v1alpha2' if chosen_module().version.startswith('v1.36.') else 'v1beta1'}"
 
 
-Apart = Cluster
-
-
 @contextmanager
 def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Cluster]:
     """Starts the control plane, which has these gates, and installs CRDs and rights."""
@@ -48,7 +45,7 @@ def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Cluste
 
 
 @pytest.fixture(scope="session")
-def apart() -> Iterator[Apart]:
+def apart() -> Iterator[Cluster]:
     try:
         gates = GATES if chosen_module().version.startswith("v1.36.") else GATES | SINCE_1_37
         composite = {} if gates is GATES else {"CompositePodGroup": True}
