@@ -144,7 +144,7 @@ proofs:
     a claim of a pod that goes by itself is planned anew: X25
     devices of a node that is published but not initialized count once: X26
   provisioning/test_planned_worlds.py:
-    test_the_order_in_which_objects_are_seen_changes_no_plan: X20
+    test_a_world_comes_out_as_the_case_says_in_any_order_of_objects: X20
   provisioning/test_planning_laws.py:
     test_the_order_of_the_input_does_not_matter: X20
   provisioning/test_planning_effort.py:

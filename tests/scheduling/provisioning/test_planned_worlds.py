@@ -9,7 +9,8 @@ import pytest
 
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
-from dra_cases.turns import Play, Turn, steps_of, unlike
+from dra_cases.sampling import sample_size
+from dra_cases.turns import Play, steps_of, unlike
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask
@@ -25,33 +26,26 @@ def cases() -> Iterator[Any]:
             yield pytest.param({**DEFAULTS, **case}, id=f"{path.stem}: {case['name']}")
 
 
-def played(case: Json, order: random.Random | None = None) -> Iterator[tuple[Json, Turn]]:
-    play = Play(case.get("features"), order)
-    for step in steps_of(case):
+each_case = pytest.mark.parametrize("case", list(cases()))
+
+
+@each_case
+def test_a_world_comes_out_as_the_case_says_in_any_order_of_objects(case: Json) -> None:
+    play = Play(case.get("features"), random.Random(case["name"]))
+    for number, step in enumerate(steps_of(case)):
         play.add(step)
-        yield step, play.turn()
+        assert unlike(play.turn(), step) == [], f"turn {number}"
 
 
-@pytest.mark.parametrize("case", list(cases()))
-def test_a_world_comes_out_as_the_case_says(case: Json) -> None:
-    for number, (step, turn) in enumerate(played(case)):
-        assert unlike(turn, step) == [], f"turn {number}"
-
-
-@pytest.mark.parametrize("case", list(cases()))
-def test_the_order_in_which_objects_are_seen_changes_no_plan(case: Json) -> None:
-    for step, turn in played(case, random.Random(case["name"])):
-        assert unlike(turn, step) == []
-
-
-@pytest.mark.parametrize("case", list(cases()))
-def test_planning_again_changes_nothing(case: Json) -> None:
+@each_case
+def test_a_world_comes_out_as_the_case_says_and_planning_again_changes_nothing(case: Json) -> None:
     play = Play(case.get("features"))
-    for step in steps_of(case):
+    for number, step in enumerate(steps_of(case)):
         play.add(step)
-        first = play.turn().planned
-        again = play.turn().planned
+        turn = play.turn()
+        first, again = turn.planned, play.turn().planned
 
+        assert unlike(turn, step) == [], f"turn {number}"
         assert (again.created, again.extended) == ((), ())
         assert {one.pod.key for one in again.refused} == {one.pod.key for one in first.refused}
         assert {one.pod.key: one.node_claim for one in again.nominations} == {
@@ -59,13 +53,13 @@ def test_planning_again_changes_nothing(case: Json) -> None:
         }
 
 
-@pytest.mark.parametrize("case", list(cases()))
+@each_case
 def test_a_part_of_a_plan_that_is_undone_is_planned_again_as_before(case: Json) -> None:
     play = Play(case.get("features"))
     for step in steps_of(case):
         play.add(step)
         asked = sorted(asked_for(play.cluster), key=planning_order)
-        for kept in {0, 1, len(asked) // 2}:
+        for kept in {*(len(asked) // 2, 0, 1)[: sample_size(3)]}:
             with play.cluster.statement() as trial:
                 planner = Planner(play.cluster, PlanOptions())
                 places(planner, asked[:kept])

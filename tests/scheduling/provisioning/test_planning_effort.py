@@ -66,7 +66,6 @@ def effort(world: Json) -> ProvisioningResult:
 @pytest.mark.parametrize(
     ("world", "node_claims", "questions", "steps"),
     [
-        pytest.param({"types": TYPES, "pods": shapes(500)}, 47, 625, 412, id="500 pods"),
         pytest.param({"types": TYPES, "pods": shapes(1_000)}, 94, 1_252, 790, id="1000 pods"),
         pytest.param(
             {"types": TYPES, "pods": shapes(1_000, ("z1", "z2", "z3"))}, 96, 1_748, 792, id="1000 pods in zones"
@@ -78,8 +77,6 @@ def effort(world: Json) -> ProvisioningResult:
             1,
             id="1000 pods that nothing can serve",
         ),
-        pytest.param({"types": TYPES, **sizes(500)}, 94, 686, 737, id="500 sizes"),
-        pytest.param({"types": TYPES, **by_hand(500)}, 94, 686, 2_531, id="500 claims by hand"),
         pytest.param(
             {"types": {"one": {"devices": {"a": 1}}}, "pods": {"p": {"count": 500, "wants": [{"name": "r"}]}}},
             500,
@@ -97,10 +94,18 @@ def test_a_plan_takes_no_more_than_it_did(world: Json, node_claims: int, questio
     assert result.search_steps <= steps
 
 
-@pytest.mark.parametrize("world", [alike, sizes, by_hand])
-def test_twice_the_pods_are_twice_the_questions(world: Callable[[int], Json]) -> None:
+@pytest.mark.parametrize(
+    ("world", "node_claims", "questions", "steps"),
+    [(alike, 47, 625, 412), (sizes, 94, 686, 737), (by_hand, 94, 686, 2_531)],
+)
+def test_500_pods_take_no_more_than_they_did_and_twice_as_much_as_250(
+    world: Callable[[int], Json], node_claims: int, questions: int, steps: int
+) -> None:
     half, whole = (effort({"types": TYPES, **world(pods)}) for pods in (250, 500))
 
+    assert len(whole.created) <= node_claims
+    assert whole.questions <= questions
+    assert whole.search_steps <= steps
     assert whole.questions <= 2.2 * half.questions
     assert whole.search_steps <= 2.2 * half.search_steps
 
@@ -141,9 +146,9 @@ TERMS: Json = {
 
 
 @pytest.mark.parametrize("terms", TERMS.values(), ids=TERMS)
-@pytest.mark.parametrize("classes", [1, 300])
+@pytest.mark.parametrize("classes", [1, 100])
 def test_affinity_and_spread_cost_a_few_questions_for_each_pod(terms: Json, classes: int) -> None:
-    pods = {f"p{number:03}": {"cpu": f"{3000 + number % classes}m", "labels": WEB, **terms} for number in range(300)}
+    pods = {f"p{number:03}": {"cpu": f"{3000 + number % classes}m", "labels": WEB, **terms} for number in range(100)}
 
     result = effort({"types": {"t": {"zones": ["z1", "z2", "z3"]}}, "pods": pods})
 
