@@ -37,8 +37,9 @@ class Outages(msgspec.Struct, frozen=True):
 
 
 def trainings(nodes: int = 0) -> Week:
-    """Return two weeks of large gangs."""
-    return week_of(generated_traces.trainings(1, nodes or NODES, DAYS), 0, nodes=nodes or NODES)
+    """Return two weeks of large gangs, or on a few nodes a day for each."""
+    nodes = nodes or NODES
+    return week_of(generated_traces.trainings(1, nodes, min(nodes, DAYS)), 0, nodes=nodes)
 
 
 def outages(name: str, week: Week, settings: str, rate: float = RATE) -> list[Outages]:
