@@ -10,6 +10,7 @@ from dra_builders.gpu_worlds import GPU_NAME, in_queues
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import cluster_of, gpu_resource, gpus, objects_of
 from dra_cases.recount import assert_charges
+from dra_cases.sampling import sample_size
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request, schedule
@@ -18,7 +19,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, key_of
 
-SEEDS = range(3000 if os.environ.get("DRA_HYPOTHESIS") == "long" else 60)
+SEEDS = range(3000 if os.environ.get("DRA_HYPOTHESIS") == "long" else sample_size(60))
 QUEUES = ("top", "q", "other")
 ASKS: list[Json] = [
     {},

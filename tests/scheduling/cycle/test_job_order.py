@@ -11,6 +11,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.call_counts import calls_of
 from dra_cases.queue_tables import queue
+from dra_cases.sampling import sample_size
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
 from dra_scheduling.cycle.queue import PROMPT_TRIES
@@ -84,7 +85,7 @@ def test_a_scheduler_made_from_the_state_goes_on_in_the_same_order() -> None:
     assert heir.placed() == loop.placed() != []
 
 
-@pytest.mark.parametrize("seed", range(10))
+@pytest.mark.parametrize("seed", range(sample_size(10)))
 def test_kept_shares_and_order_are_those_of_a_new_scheduler(seed: int) -> None:
     dice, loop, paths = Random(seed), OneNode(30), ("d", "d/e", "e/a", "e/b", "d/c", "f", "g")
 

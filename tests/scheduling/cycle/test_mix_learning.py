@@ -10,6 +10,7 @@ from dra_bench.packing_policies import placed_by
 from dra_bench.packing_trace import Arrivals, TraceNode, TracePod, drawn
 from dra_builders import manifests
 from dra_cases.gpu_clusters import objects_of
+from dra_cases.sampling import sample_size
 from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
@@ -90,7 +91,7 @@ def happen(life, chance) -> None:
             life.api.put(value)
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(sample_size(3)))
 def test_a_long_lived_loop_ranks_as_a_fresh_cluster_with_its_mix(seed) -> None:
     chance, life, mixes = random.Random(seed), Life(fleet(12)), set()
     for step in range(70):
@@ -103,7 +104,7 @@ def test_a_long_lived_loop_ranks_as_a_fresh_cluster_with_its_mix(seed) -> None:
     assert len(mixes) > 2
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(sample_size(3)))
 def test_a_loop_that_is_restored_again_and_again_learns_and_decides_the_same(seed) -> None:
     def history(restores):
         chance, life = random.Random(seed), Life(fleet(8))

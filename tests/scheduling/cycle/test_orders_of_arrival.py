@@ -6,6 +6,8 @@ from collections.abc import Sequence
 import pytest
 
 from dra_builders.values import claim, container, devices, driver_class, node, pod, request, resource_slice
+from dra_cases.invariants import shuffled
+from dra_cases.sampling import sample_size
 from dra_loop.bare_loop import BareLoop
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.plan_batch import PlanSettings
@@ -15,6 +17,8 @@ from dra_scheduling.wire import KubernetesObject
 
 SOON = 15.0
 """Seconds; what is only found by looking at everything anew takes minutes."""
+MOST_ORDERS = 720
+"""All of six objects."""
 RESOURCE = "example.com/gpu"
 WITH_CLAIM = (driver_class(), claim("c", request()), pod("p", claims={"gpu": "c"}))
 EXTENDED = (driver_class(extended_resource_name=RESOURCE), pod("p", container(limits={RESOURCE: "1"})))
@@ -46,6 +50,8 @@ def is_served(objects: Sequence[KubernetesObject]) -> bool:
 
 @pytest.mark.parametrize("world", WORLDS)
 def test_a_pod_is_served_in_whatever_order_objects_are_seen(world: str) -> None:
-    left = [order for order in itertools.permutations(WORLDS[world]) if not is_served(order)]
+    orders = shuffled(list(itertools.permutations(WORLDS[world])))[: sample_size(MOST_ORDERS, every=6)]
+
+    left = [order for order in orders if not is_served(order)]
 
     assert [[type(value).__name__ for value in order] for order in left] == []

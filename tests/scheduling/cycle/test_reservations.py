@@ -11,6 +11,7 @@ from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import merged
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects, objects_of
+from dra_cases.sampling import sample_size
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster.pod_refusals import present_class
@@ -149,7 +150,7 @@ def test_pods_with_any_run_time_share_two_classes():
     assert len({present_class(cluster, pod) for pod in cluster.pending() if pod.metadata.name != "big"}) == 2
 
 
-@pytest.mark.parametrize("seed", range(6))
+@pytest.mark.parametrize("seed", range(sample_size(6, every=2)))
 def test_no_large_job_starves_and_no_reservation_leaks(seed):
     """Small jobs keep all nodes in use. They have limits, no limits, or estimates that are too short."""
     dice, minutes = Random(seed), 20

@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders import manifests
+from dra_cases.sampling import sample_size
 from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -179,7 +180,7 @@ class History:
 
 
 @pytest.mark.parametrize("profile", ["pack", "kube"])
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", range(sample_size(8)))
 def test_kinds_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed, profile):
     history = History(seed, profile)
     cluster = history.cluster

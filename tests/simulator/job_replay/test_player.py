@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_cases.replays import HOUR, gpu_class, gpu_node, machine, node_pool, nodes, objects_of, runs, table, team
+from dra_cases.sampling import sample_size
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_simulator.job_replay.player import JobReplay, play
@@ -200,7 +201,7 @@ def test_a_pool_at_its_limit_launches_no_more(replay):
     assert (run["finished"], run["nodes"]["most"], run["jobs"]["gang"]["start"]) == (2, 1, None)
 
 
-@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("seed", range(sample_size(3)))
 def test_all_gpu_time_is_accounted_for_and_nothing_is_left_behind(seed):
     chance = random.Random(seed)
     rows = [

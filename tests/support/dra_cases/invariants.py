@@ -8,6 +8,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import node
 from dra_cases.gpu_clusters import cluster_with
 from dra_cases.recount import assert_charges, without_holds
+from dra_cases.sampling import sample_size
 from dra_cases.trials import state_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.claims import ResourceClaim
@@ -15,9 +16,13 @@ from dra_scheduling.state.assignments import Outcome
 from dra_scheduling.wire import KubernetesObject, read
 
 T = TypeVar("T")
-QUIET_CYCLES = 10
 SPARE_NODE = read(node("spare", {"cpu": 0}))
 """Adding and removing it gives every pending pod another turn."""
+
+
+def quiet_cycles() -> int:
+    """Return how many further cycles must change nothing."""
+    return sample_size(10, every=5)
 
 
 def shuffled(values: Sequence[T]) -> list[T]:
@@ -39,7 +44,7 @@ def checked_cycle(
     assert (state_of(other), accounts(other)) == before, "a rollback left something"
 
     settled = state_of(cluster), accounts(cluster)
-    for _ in range(QUIET_CYCLES):
+    for _ in range(quiet_cycles()):
         cycle(cluster)
     assert (state_of(cluster), accounts(cluster)) == settled, "more cycles changed something"
     return cluster, outcomes

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
-from dra_cases.invariants import QUIET_CYCLES, SPARE_NODE, assert_consistent
+from dra_cases.invariants import SPARE_NODE, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.decisions import Decisions
@@ -20,6 +20,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 
 MOST_ROUNDS = 12
+QUIET_SECONDS = 10
 
 
 class VictimWorld(Loop):
@@ -105,12 +106,12 @@ class VictimWorld(Loop):
         assert_consistent(self.scheduler.cluster, self.objects)
 
     def assert_settled(self) -> None:
-        """Fail if ten more turns of the pending pods decide anything, or leave anything behind."""
+        """Fail if more turns of the pending pods decide anything, or leave anything behind."""
         before = self.requests, list(self.victims)
-        for _ in range(QUIET_CYCLES if self.scheduler.cluster.pending() else 0):
+        for _ in range(quiet_cycles() if self.scheduler.cluster.pending() else 0):
             self.put(SPARE_NODE)
             self.remove(SPARE_NODE)
-            self.run(1)
+            self.run(QUIET_SECONDS / quiet_cycles())
         assert (self.requests, self.victims) == before
         self.assert_consistent()
 

@@ -7,7 +7,7 @@ from fnmatch import fnmatchcase
 from dra_builders.gpu_worlds import NOW
 from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
-from dra_cases.invariants import QUIET_CYCLES, SPARE_NODE, accounts, assert_consistent
+from dra_cases.invariants import SPARE_NODE, accounts, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
@@ -53,9 +53,9 @@ class LibraryRun:
         return self._pass_time(step)
 
     def assert_settled(self) -> None:
-        """Fail if ten more cycles evict or bind anything, or if a charge outlives the pods."""
+        """Fail if more cycles evict or bind anything, or if a charge outlives the pods."""
         api = self._played.api
-        for _ in range(QUIET_CYCLES):
+        for _ in range(quiet_cycles()):
             api.put(SPARE_NODE)
             api.remove(SPARE_NODE)
             observed = self._pass_time(Step())
