@@ -7,14 +7,12 @@ import pytest
 
 from dra_builders import manifests
 from dra_cases.command import Ended, dra
-from dra_cluster.world import World
-from dra_controlplane.client import Json
+from dra_controlplane.client import ApiClient, Json
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 
 RBAC = "rbac.authorization.k8s.io"
 GROUP, QUEUE = "scheduling.run.ai/v2alpha2", "scheduling.run.ai/v2"
-pytestmark = pytest.mark.controlplane
 
 WHY = {"status": "False", "reason": "OverLimit", "message": "the queue has 8 of 8 GPUs"}
 
@@ -55,9 +53,8 @@ class Tenant:
 
 
 @pytest.fixture
-def tenant(own_plane: ControlPlane, place: World) -> Iterator[Tenant]:
-    api, namespace = own_plane.client(), place.namespace
-    tenant = Tenant(own_plane, namespace)
+def tenant(control_plane: ControlPlane, api: ApiClient, namespace: str, nobody_else: None) -> Iterator[Tenant]:
+    tenant = Tenant(control_plane, namespace)
     # The controller that fills the role `view` does not run here.
     parts = api.items(f"{RBAC}/v1/clusterroles", selectors={"labelSelector": f"{RBAC}/aggregate-to-view=true"})
     rules = [rule for part in parts for rule in part["rules"]]

@@ -15,7 +15,7 @@ from dra_access.connection import connect
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import dra
 from dra_cluster.logins import V1, LoginPlugin, tunnelling, write_kubeconfig
-from dra_cluster.operators import RunningOperator
+from dra_cluster.operators import PRELOADED, Operators, RunningOperator
 from dra_cluster.world import World
 from dra_controlplane.certificates import Authority
 from dra_controlplane.client import ApiClient
@@ -25,6 +25,7 @@ from dra_controlplane.waiting import wait_until
 from dra_kube.errors import ApiError
 from dra_operating.clock import ManualClock
 from dra_operating.http import ignore_lists, serving
+from dra_operating.processes import started
 from dra_operator.api.client import HttpApi
 from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
@@ -284,35 +285,32 @@ def test_dra_follows_a_namespace(control_plane: ControlPlane, api: ApiClient, na
     batches.close()
 
 
-@pytest.mark.controlplane
 def test_the_operator_watches_and_binds_through_a_proxy_and_a_change_of_certificate(
-    own_plane: ControlPlane, place: World, tmp_path: Path
+    control_plane: ControlPlane, ground: World, replicas: Operators, tmp_path: Path
 ) -> None:
-    certificate = certificate_of(own_plane, "root", "system:masters")
+    certificate = certificate_of(control_plane, "root", "system:masters")
     plugin = LoginPlugin(tmp_path, token="hunter5")  # noqa: S106
-    with tunnelling(urlsplit(own_plane.url).port, LOGIN) as (port, _):
+    with tunnelling(urlsplit(control_plane.url).port, LOGIN) as (port, _):
         cluster = {
             "server": BEHIND,
-            "certificate-authority": str(own_plane.ca.with_name("ca-without-key-usage.crt")),
+            "certificate-authority": str(control_plane.ca.with_name("ca-without-key-usage.crt")),
             "tls-server-name": "localhost",
             "proxy-url": f"http://{LOGIN}@127.0.0.1:{port}",
         }
         path = write_kubeconfig(tmp_path / "config", cluster, plugin.user)
-        operator = RunningOperator("far", kubeconfig=path, folder=tmp_path, settings={"DRA_ROLES": "scheduler,binder"})
-        operator.start()
-        try:
+        settings = {"DRA_ROLES": "scheduler,binder"}
+        operator = RunningOperator("far", kubeconfig=path, folder=tmp_path, settings=settings, command=PRELOADED)
+        with started(operator):
             wait_until(lambda: "401" in operator.ask("/readyz")[1], "the operator to be refused", seconds=90)
             plugin.give(**certificate)
             operator.wait_ready()
             runs = len(plugin.runs)
-            place.gpu_node("n1", 1)
-            place.gpu_class(extended=place.resource)
-            place.pod("p", limits={place.resource: 1})
+            ground.gpu_node("n1", 1)
+            ground.gpu_class(extended=ground.resource)
+            ground.pod("p", limits={ground.resource: 1})
 
-            assert place.bound("p") == place.named("n1")
+            assert ground.bound("p") == ground.named("n1")
             assert (operator.terminate()[0], len(plugin.runs)) == (0, runs)
-        finally:
-            operator.kill()
     assert [secret for secret in ("hunter", "PRIVATE KEY") if secret in operator.log.read_text()] == []
 
 

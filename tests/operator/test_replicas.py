@@ -1,5 +1,3 @@
-from contextlib import suppress
-
 import pytest
 
 from dra_builders.manifests import from_template
@@ -7,10 +5,9 @@ from dra_cluster.faults import Hold, Match, answer
 from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
-from dra_controlplane.client import ApiError, Json
+from dra_controlplane.client import Json
 from dra_controlplane.waiting import wait_until
-
-pytestmark = pytest.mark.controlplane
+from dra_operating.processes import ALL_ROLES
 
 NAMESPACE = "dra-scheduler-system"
 LEASES = "coordination.k8s.io/v1/leases"
@@ -21,7 +18,7 @@ def pair(operators: Operators, *, lease_seconds: int = 4) -> tuple[RunningOperat
     """Two replicas of both roles, the first of which leads."""
     settings = {"leader_elect": "true", "lease_seconds": str(lease_seconds)}
     first, second = (
-        operators.add(name, roles=",".join(ROLES), account="dra-scheduler", **settings) for name in ("first", "second")
+        operators.add(name, roles=",".join(ROLES), account=ALL_ROLES, **settings) for name in ("first", "second")
     )
     first.run()
     wait_until(lambda: leads(first), "the first replica to lead")
@@ -33,28 +30,25 @@ def leads(operator: RunningOperator) -> bool:
     return all(operator.metric(f'dra_scheduler_leading{{role="{role}"}}') == 1 for role in ROLES)
 
 
-def lease(place: World, role: str) -> Json:
-    found: Json = place.api.get(LEASES, f"dra-{role}", namespace=NAMESPACE)["spec"]
+def lease(ground: World, role: str) -> Json:
+    found: Json = ground.api.get(LEASES, f"dra-{role}", namespace=NAMESPACE)["spec"]
     return found
 
 
-def bind_one(place: World, name: str) -> str:
-    place.pod(name, from_template("gpu", "gpus"))
-    return place.bound(name)
+def bind_one(ground: World, name: str) -> str:
+    ground.pod(name, from_template("gpu", "gpus"))
+    return ground.bound(name)
 
 
 @pytest.fixture
-def ready(place: World) -> World:
-    """A node with devices, and no Lease of replicas that are gone."""
-    for role in ROLES:
-        with suppress(ApiError):
-            place.api.delete(LEASES, f"dra-{role}", namespace=NAMESPACE)
-    place.gpu_node("n1", 4)
-    place.gpu_template(place.gpu_class())
-    return place
+def ready(ground: World) -> World:
+    """A node with devices."""
+    ground.gpu_node("n1", 4)
+    ground.gpu_template(ground.gpu_class())
+    return ground
 
 
-def test_the_second_replica_watches_and_is_ready(replicas: Operators, ready: World) -> None:
+def test_the_second_replica_stands_by_until_the_first_stops_and_hands_over(replicas: Operators, ready: World) -> None:
     first, second = pair(replicas, lease_seconds=60)
 
     assert bind_one(ready, "p")
@@ -62,15 +56,11 @@ def test_the_second_replica_watches_and_is_ready(replicas: Operators, ready: Wor
     assert (leads(first), leads(second)) == (True, False)
     assert [lease(ready, role)["holderIdentity"] for role in ROLES] == ["first", "first"]
 
-
-def test_a_replica_that_stops_hands_over_at_once(replicas: Operators, ready: World) -> None:
-    first, second = pair(replicas, lease_seconds=15)
-
     assert first.terminate()[0] == 0
 
     assert "first" not in [lease(ready, role)["holderIdentity"] for role in ROLES]
     wait_until(lambda: leads(second), "the second replica to lead")
-    assert bind_one(ready, "p")
+    assert bind_one(ready, "q")
 
 
 def test_a_replica_that_is_killed_is_followed_when_its_lease_has_run_out(replicas: Operators, ready: World) -> None:
@@ -84,35 +74,28 @@ def test_a_replica_that_is_killed_is_followed_when_its_lease_has_run_out(replica
     wait_until(lambda: leads(second), "the second replica to lead")
 
 
-def test_a_replica_that_was_frozen_does_not_write_when_it_wakes(replicas: Operators, ready: World) -> None:
-    first, second = pair(replicas)
-    first.pause()
-    wait_until(lambda: leads(second), "the second replica to lead")
-
-    first.resume()
-    assert bind_one(ready, "p")
-
-    wait_until(lambda: not leads(first), "the first replica to know")
-    wait_until(lambda: leads(second), "the second replica to lead on")
-
-
 def test_a_binding_of_the_last_leader_cannot_arrive_after_the_takeover(
-    replicas: Operators, network: Proxy, ready: World
+    replicas: Operators, proxy: Proxy, ready: World
 ) -> None:
     node = ready.node("small", resources={"pods": "1"})
-    first, _ = pair(replicas, lease_seconds=6)
+    first, second = pair(replicas, lease_seconds=6)
     hold, binding = Hold(), Match(path="/pods/late/binding")
-    network.disturb(binding, hold.before(), times=0)
+    proxy.disturb(binding, hold.before(), times=0)
     ready.pod("late", on=node)
     hold.reached()
     first.pause()
     # Its condition would revoke the Binding, too, but only some time after the other pod is bound.
-    network.disturb(Match(path="/pods/late/status", body="Unschedulable"), answer(500), times=0)
+    proxy.disturb(Match(path="/pods/late/status", body="Unschedulable"), answer(500), times=0)
     ready.pod("urgent", on=node, priorityClassName="system-cluster-critical")
     ready.bound("urgent")
 
     hold.release()
 
-    assert wait_until(lambda: network.writes(binding), "the Binding to arrive")[0].status == 409
+    assert wait_until(lambda: proxy.writes(binding), "the Binding to arrive")[0].status == 409
     ready.mirror.catch_up(ready.namespace)
     assert ready.bound_pods() == ["urgent"]
+
+    first.resume()
+
+    wait_until(lambda: first.ask("/healthz")[0] and not leads(first), "the first replica to know")
+    wait_until(lambda: leads(second), "the second replica to lead on")
