@@ -14,6 +14,7 @@ from dra_controlplane.installation import await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_docs import ROOT, blocks, text_of
+from dra_operating.processes import started
 from dra_tools.programs import program
 
 PAGE = "docs/start/tutorial.md"
@@ -49,8 +50,8 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
         await_crds(api)
         command = [str(Path(sys.executable).with_name(start))]
         operator = RunningOperator("laptop", kubeconfig=plane.kubeconfig, folder=tmp_path, settings={}, command=command)
-        try:
-            operator.run()
+        with started(operator):
+            operator.wait_ready()
             apply, *looks = steps("Bind a GPU pod")
             shell(apply)
             wait_until(lambda: "Succeeded" in str(api.items(REQUESTS, namespace="default")), "the bind", seconds=90)
@@ -64,8 +65,6 @@ def test_a_newcomer_binds_a_pod_asks_why_another_waits_and_cleans_up(tmp_path: P
             (message,) = (block.strip() for block in blocks(PAGE, "text"))
             wait_until(lambda: message in str(api.get("v1/pods", "never-fits", namespace="default")), "the condition")
             assert message in shell(explain)
-        finally:
-            operator.kill()
 
         pods, crds = steps("Clean up")
         # No kubelet is there to end the bound pod.

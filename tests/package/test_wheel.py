@@ -3,6 +3,7 @@
 import json
 import re
 import subprocess
+import sys
 from functools import partial
 from urllib.parse import urljoin
 from urllib.request import ProxyHandler, build_opener
@@ -15,11 +16,15 @@ from dra_cluster.operators import RunningOperator
 from dra_controlplane.installation import await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
+from dra_operating.processes import started
 from dra_scheduling import __version__
 from dra_tools.programs import program
 from dra_tools.wheels import build_wheel, install_wheel, outside
 
 pytestmark = [pytest.mark.controlplane, pytest.mark.timeout(900)]
+
+# The oldest and the newest that are supported, but for the one that all other tests run with.
+OTHER_PYTHONS = sorted({"python3.11", "python3.13"} - {f"python3.{sys.version_info.minor}"})
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +32,12 @@ def wheel(tmp_path_factory):
     return build_wheel(tmp_path_factory.mktemp("dist"))
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="module", params=OTHER_PYTHONS)
+def programs(request, wheel, tmp_path_factory):
+    return install_wheel(wheel, program(request.param), tmp_path_factory.mktemp("venv"))
+
+
+@pytest.fixture
 def empty_plane():
     with ControlPlane() as plane:
         yield plane
@@ -42,12 +52,10 @@ def run(folder, *command, text=None):
     return ended.stdout
 
 
-@pytest.mark.parametrize("python", ["python3.11", "python3.13"])
-def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, empty_plane, python, tmp_path) -> None:
-    programs = install_wheel(wheel, program(python), tmp_path / "venv")
+def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, programs, empty_plane, tmp_path) -> None:
     installed = partial(run, tmp_path, programs / "dra")
     kubectl = partial(run, tmp_path, program("kubectl"), f"--kubeconfig={empty_plane.kubeconfig}")
-    api, namespace = empty_plane.client(), python.replace(".", "-")
+    api, namespace = empty_plane.client(), "newcomer"
     assert wheel.name == f"dra_scheduler-{__version__}-py3-none-any.whl"
     assert installed("install") == dra("install").out
     assert json.loads(installed("simulate", "--example")) == json.loads(dra("simulate", "--example").out)
@@ -56,14 +64,14 @@ def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, empty_plane, python, tmp_pa
     await_crds(api)
     # The kubeconfig comes by its flag. An empty variable keeps the checkout off the path.
     operator = RunningOperator(
-        python,
+        "installed",
         kubeconfig=tmp_path / "absent",
         folder=tmp_path,
-        settings={"PYTHONPATH": "", "DRA_EVICTIONS": "off"},
+        settings={"PYTHONPATH": "", "PYTHONDONTWRITEBYTECODE": "", "DRA_EVICTIONS": "off"},
         command=[str(programs / "dra-operator"), f"--kubeconfig={empty_plane.kubeconfig}"],
     )
-    try:
-        operator.run()
+    with started(operator):
+        operator.wait_ready()
         kubectl("create", "namespace", namespace)
         wait_until(lambda: api.find("v1/serviceaccounts", "default", namespace=namespace), "the default account")
         samples = installed("install", "--sample=simulation", "--sample=device-class", "--sample=extended-resource")
@@ -82,16 +90,14 @@ def test_the_wheel_alone_gets_a_gpu_pod_bound(wheel, empty_plane, python, tmp_pa
         found = json.loads(installed("doctor", f"--kubeconfig={empty_plane.kubeconfig}"))
         assert [one["status"] for one in found if one["check"] == "leaders"] == ["ok"] * 4
         assert operator.terminate()[0] == 0
-    finally:
-        operator.kill()
     first, second = map(json.loads, operator.log.read_text().splitlines()[:2])
     assert (first["version"], first["eviction"]) == (__version__, "on")
     assert second["problem"] == "DRA_EVICTIONS is no setting: did you mean DRA_EVICTION?"
 
 
-def test_the_wheel_alone_serves_the_web_view(wheel, tmp_path, monkeypatch) -> None:
-    programs = install_wheel(wheel, program("python3.11"), tmp_path / "venv")
+def test_the_wheel_alone_serves_the_web_view(programs, tmp_path, monkeypatch) -> None:
     monkeypatch.delenv("PYTHONPATH", raising=False)
+    monkeypatch.delenv("PYTHONDONTWRITEBYTECODE", raising=False)
     monkeypatch.chdir(tmp_path)
 
     def get(url):

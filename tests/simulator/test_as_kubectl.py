@@ -110,5 +110,9 @@ def test_kubectl_and_a_real_server_agree(control_plane: ControlPlane, tmp_path: 
     ended = applied(control_plane, tmp_path, files)
     assert ended.returncode == 0, ended.stderr
 
-    for case, (text, _) in REFUSED.items():
-        assert applied(control_plane, tmp_path, {"refused": f"---\n{text}".encode()}).returncode == 1, case
+    # kubectl goes on after a file that is refused, and names it.
+    names = {case: f"refused-{number}" for number, case in enumerate(REFUSED)}
+    ended = applied(
+        control_plane, tmp_path, {names[case]: f"---\n{text}".encode() for case, (text, _) in REFUSED.items()}
+    )
+    assert [case for case, name in names.items() if f"/{name}.yaml" not in ended.stderr] == [], ended.stderr

@@ -16,8 +16,9 @@ from dra_controlplane.installation import ROOT
 
 
 def outside() -> dict[str, str]:
-    """The environment without what leads to the checkout or to a cluster."""
-    return {name: text for name, text in os.environ.items() if not name.startswith(("PYTHONPATH", "DRA_", "KUBE"))}
+    """The environment without what leads to the checkout or to a cluster, or has modules compiled at every start."""
+    left_out = ("PYTHONPATH", "PYTHONDONTWRITEBYTECODE", "DRA_", "KUBE")
+    return {name: text for name, text in os.environ.items() if not name.startswith(left_out)}
 
 
 def build_wheel(folder: Path) -> Path:

@@ -96,6 +96,8 @@ def _run(screen: Screen, *, keeps: bool) -> int:
         is_true = zones.run(api, operator, screen) and is_true
         is_true = NewNode(api, plane.kubeconfig, (operator, provider), screen).run() and is_true
         is_true = reclaim.run(api, operator, screen) and is_true
+        if not is_true:
+            screen.say(f"{operator.end_of_log()}\n{provider.end_of_log()}")
         _say_how_to_look_around(screen, plane, (operator, provider), keeps=keeps)
         if keeps:
             stack.pop_all()

@@ -77,13 +77,13 @@ class Operator:
         try:
             wait_until(self._is_ready, "the operator to be ready", seconds=READY_SECONDS)
         except TimeoutError as error:
-            raise ProgramError(f"{error}; {self._end_of_log()}") from error
+            raise ProgramError(f"{error}; {self.end_of_log()}") from error
 
     def check(self) -> None:
         """Raise `ProgramError` if the operator has ended."""
         code = self._running().poll()
         if code is not None:
-            raise ProgramError(f"the operator ended with {code}; {self._end_of_log()}")
+            raise ProgramError(f"the operator ended with {code}; {self.end_of_log()}")
 
     def stop(self) -> int | None:
         """End the operator as Kubernetes does, by SIGTERM first; return its exit code, None if it never ran."""
@@ -97,6 +97,11 @@ class Operator:
             process.kill()
             return process.wait()
 
+    def end_of_log(self) -> str:
+        """Return the last lines that it wrote."""
+        lines = self.log.read_text(errors="replace").splitlines()[-TAIL_LINES:]
+        return "\n".join((f"the end of {self.log.name}:", *lines))
+
     def _running(self) -> subprocess.Popen[bytes]:
         if self._process is None:
             raise ProgramError("the operator was not started")
@@ -109,7 +114,3 @@ class Operator:
                 return bool(answer.status == 200)
         except OSError:
             return False
-
-    def _end_of_log(self) -> str:
-        lines = self.log.read_text(errors="replace").splitlines()[-TAIL_LINES:]
-        return "\n".join(("the end of its log:", *lines))

@@ -4,13 +4,14 @@ import os
 import re
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping
-from contextlib import ExitStack, contextmanager
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-from dra_cluster.operators import RunningOperator, run_all
+from dra_cluster.operators import BY_PROGRAM, PRELOADED, RunningOperator, run_all
 from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT
 from dra_controlplane.server import ControlPlane
+from dra_operating.processes import started
 from dra_tools.programs import program
 
 PAGE = ROOT / "docs/operate/install.md"
@@ -59,27 +60,22 @@ class Administrator:
         self, *roles: str, namespace: str = OPERATOR_NAMESPACE, code: Path = ROOT
     ) -> Iterator[list[RunningOperator]]:
         """Stands in for kubelet: one ready process of each role, with the account and settings of its Deployment."""
-        path = {"PYTHONPATH": os.pathsep.join(str(code / part) for part in ("scheduling", "binder", "operator"))}
-        operators = [self._replica(f"dra-{role}", namespace, path) for role in roles]
-        with ExitStack() as stack:
-            for one in operators:
-                stack.callback(one.kill)
+        operators = [self._replica(f"dra-{role}", namespace, code) for role in roles]
+        with started(*operators):
             run_all(*operators)
-            try:
-                yield operators
-            except Exception as error:
-                error.add_note("\n".join(one.log_tail() for one in operators))
-                raise
+            yield operators
             for one in operators:
                 one.terminate()
 
-    def _replica(self, name: str, namespace: str, further: Mapping[str, str]) -> RunningOperator:
+    def _replica(self, name: str, namespace: str, code: Path) -> RunningOperator:
         pod = self.api.get("apps/v1/deployments", name, namespace=namespace)["spec"]["template"]["spec"]
         settings = {one["name"]: one.get("value", "") for one in pod["containers"][0]["env"]}
         del settings["DRA_HTTP_ADDRESS"]
+        path = os.pathsep.join(str(code / part) for part in ("scheduling", "binder", "operator"))
         return RunningOperator(
             name,
             kubeconfig=self.plane.kubeconfig_for_service_account(namespace, pod["serviceAccountName"]),
             folder=self.plane.folder,
-            settings={**settings, **further, "DRA_NAMESPACE": namespace},
+            settings={**settings, "PYTHONPATH": path, "DRA_NAMESPACE": namespace},
+            command=PRELOADED if code == ROOT else BY_PROGRAM,
         )

@@ -6,18 +6,20 @@ The kinds of Cluster API have no schemas here and no controllers; `tests/machine
 import json
 import re
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
 
 import pytest
 import yaml
 
 from dra_cases.command import dra
-from dra_cluster.operators import RunningOperator
+from dra_cluster.operators import PRELOADED, RunningOperator
 from dra_controlplane.client import path_of
 from dra_controlplane.installation import OPERATOR_NAMESPACE, ROOT, apply_crds, await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_manifests.chart import WITHOUT_CRDS, render
+from dra_operating.processes import started
 from dra_operator.api.permissions import needed_in_management_cluster
 from dra_operator.settings import Settings
 
@@ -61,6 +63,11 @@ def in_fleet(kind, name, spec):
 
 def of_the_role(values):
     return [one.body for one in render(values) if one.body["metadata"]["name"].startswith("dra-cluster-api")]
+
+
+@cache
+def self_managed():
+    return of_the_role(SELF_MANAGED)
 
 
 def pod_of(objects):
@@ -113,7 +120,7 @@ def plane():
             in_fleet("AWSMachineTemplate", "gpu-p4d", {"template": {"spec": {"instanceType": "p4d.24xlarge"}}}),
             in_fleet("KubeadmConfigTemplate", "gpu-workers", {}),
             in_fleet("TalosConfigTemplate", "gpu-workers", {}),
-            *of_the_role(SELF_MANAGED),
+            *self_managed(),
             *(one for one in BLOCKS if "kind" in one),
         ):
             api.create(one)
@@ -162,7 +169,7 @@ def test_the_doctor_names_what_is_wrong_with_a_pattern(plane):
 
 def with_settings(plane, **settings):
     """The role's Deployment has other variables DRA_CLUSTER_API_…, or with `ROLES` other roles."""
-    objects = of_the_role(SELF_MANAGED)
+    objects = self_managed()
     before = variables_of(objects)
     after = before | {f"DRA_{'' if key == 'ROLES' else 'CLUSTER_API_'}{key}": text for key, text in settings.items()}
     (container,) = pod_of(objects)["containers"]
@@ -197,10 +204,12 @@ def test_the_doctor_names_what_is_wrong_with_the_installation(plane):
 @pytest.mark.controlplane
 def test_a_machine_lives_with_the_rights_of_the_chart(plane):
     api, machine = plane.client(), path_of(resource("Machine"), "n", namespace="fleet")
-    settings = variables_of(of_the_role(SELF_MANAGED)) | {"DRA_LEADER_ELECT": "false"}
+    settings = variables_of(self_managed()) | {"DRA_LEADER_ELECT": "false"}
     del settings["DRA_HTTP_ADDRESS"]
     kubeconfig = plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, "dra-cluster-api")
-    role = RunningOperator("cluster-api", kubeconfig=kubeconfig, folder=plane.folder, settings=settings)
+    role = RunningOperator(
+        "cluster-api", kubeconfig=kubeconfig, folder=plane.folder, settings=settings, command=PRELOADED
+    )
     spec = {
         "nodeClassRef": {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"},
         "requirements": [],
@@ -209,8 +218,7 @@ def test_a_machine_lives_with_the_rights_of_the_chart(plane):
     def made():
         return [one for kind in ("Machine", "AWSMachine", "KubeadmConfig") for one in api.items(resource(kind))]
 
-    role.start()
-    try:
+    with started(role):
         role.wait_ready()
         api.create({"apiVersion": "karpenter.sh/v1", "kind": "NodeClaim", "metadata": {"name": "n"}, "spec": spec})
         wait_until(lambda: len(made()) == 3, "the Machine and its clones")
@@ -232,5 +240,3 @@ def test_a_machine_lives_with_the_rights_of_the_chart(plane):
         api.patch(machine, {"metadata": {"finalizers": None}})
         wait_until(lambda: api.find(NODE_CLAIMS, "n") is None, "the NodeClaim to go")
         assert made() == []
-    finally:
-        role.kill()
