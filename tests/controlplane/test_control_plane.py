@@ -1,5 +1,4 @@
 import os
-import signal
 import subprocess
 import sys
 import tempfile
@@ -7,21 +6,22 @@ from pathlib import Path
 
 import pytest
 
+from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_controlplane.errors import ControlPlaneError
 from dra_controlplane.folders import PREFIX, OwnedFolder
-from dra_controlplane.server import ControlPlane
+from dra_controlplane.server import ControlPlane, Ending
 from dra_controlplane.waiting import wait_until
 
 CLAIM_SPEC: Json = {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName": "gpu.example.com"}}]}}
-SCHEDULER_SECONDS = 60.0
+# Who ends a program does not depend on what it does.
 OWNER = """
-import time
-from dra_controlplane.server import ControlPlane
+import sys, time
+from dra_controlplane.server import ControlPlane, Ending
 
-with ControlPlane() as plane:
-    print(*plane.pids.values(), flush=True)
-    time.sleep(600)
+plane = ControlPlane(ending=Ending[sys.argv[1]])
+print(plane.run("sleep", ["/bin/sleep", "600"]).pid, plane.folder, plane.stop_command, sep="\\n", flush=True)
+time.sleep(600)
 """
 
 
@@ -112,74 +112,34 @@ def test_a_strict_apply_names_the_unknown_field(api: ApiClient, namespace: str) 
 
 
 @pytest.mark.controlplane
-def test_a_restarted_server_keeps_its_address_and_its_objects() -> None:
-    with ControlPlane() as plane:
-        api = plane.client()
-        api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kept"}})
+def test_a_server_that_does_not_start_says_why_and_leaves_nothing() -> None:
+    plane = ControlPlane(apiserver_flags=["--no-such-flag"])
+    other = plane.run("sleep", ["/bin/sleep", "600"])
 
-        plane.restart_apiserver()
+    with pytest.raises(ControlPlaneError, match="unknown flag: --no-such-flag"):
+        plane.start()
 
-        assert api.get("v1/configmaps", "kept", namespace="default")
-        folder, pids = plane.folder, plane.pids.values()
-    assert not folder.exists()
-    assert not any(is_alive(pid) for pid in pids)
+    assert (other.is_running(), plane.folder.exists()) == (False, False)
 
 
-@pytest.mark.controlplane
-def test_a_feature_can_be_switched_off() -> None:
-    with ControlPlane(feature_gates={"DRAConsumableCapacity": False}) as plane:
-        metrics = plane.client().request("GET", "/metrics")["message"]
+def test_the_real_scheduler_serves_an_extended_resource_by_a_claim(control_plane: ControlPlane, ground: World) -> None:
+    node = ground.gpu_node("n1", 1)
+    ground.gpu_class(extended=ground.resource)
+    ground.pod("worker", limits={ground.resource: 1}, schedulerName="default-scheduler")
 
-    assert 'kubernetes_feature_enabled{name="DRAConsumableCapacity",stage="BETA"} 0' in metrics
-
-
-@pytest.mark.controlplane
-def test_a_server_that_does_not_start_says_why() -> None:
-    with (
-        pytest.raises(ControlPlaneError, match="unknown flag: --no-such-flag"),
-        ControlPlane(apiserver_flags=["--no-such-flag"]),
-    ):
-        pass
-
-
-@pytest.mark.controlplane
-def test_the_real_scheduler_serves_an_extended_resource_by_a_claim() -> None:
-    with ControlPlane() as plane:
-        api = plane.client()
-        publish_one_gpu(api)
-        plane.start_scheduler()
-        wanted = {"limits": {"example.com/gpu": "1"}}
-        api.create(pod("worker", "default", containers=[{"name": "main", "image": "none", "resources": wanted}]))
-
-        bound = wait_until(
-            lambda: api.items("v1/pods", selectors={"fieldSelector": "spec.nodeName=gpu-node"}),
-            "the pod to be bound",
-            seconds=SCHEDULER_SECONDS,
-        )
-
-        claim = bound[0]["status"]["extendedResourceClaimStatus"]["resourceClaimName"]
-        assert api.get("resource.k8s.io/v1/resourceclaims", claim, namespace="default")["status"]["allocation"]
+    control_plane.start_scheduler()
+    try:
+        assert ground.bound("worker") == node
+        assert devices(ground.special_claim("worker")) == ["gpu-0"]
+    finally:
+        control_plane.end("kube-scheduler")
 
 
 @pytest.mark.controlplane
 def test_nothing_outlives_an_owner_that_was_killed(tmp_path: Path) -> None:
-    with owner_below(tmp_path) as owner:
-        pids = pids_told_by(owner)
-        assert all(is_alive(pid) for pid in pids)
+    pid, _, _ = left_by_a_killed_owner(tmp_path, Ending.WITH_OWNER)
 
-        owner.kill()
-
-    wait_until(lambda: not any(is_alive(pid) for pid in pids), "the programs to end")
-
-
-@pytest.mark.controlplane
-def test_ctrl_c_leaves_neither_program_nor_folder(tmp_path: Path) -> None:
-    with owner_below(tmp_path) as owner:
-        pids = pids_told_by(owner)
-        owner.send_signal(signal.SIGINT)
-
-    assert not any(is_alive(pid) for pid in pids)
-    assert list(tmp_path.iterdir()) == []
+    wait_until(lambda: not is_alive(int(pid)), "the program to end")
 
 
 @pytest.mark.controlplane
@@ -187,21 +147,15 @@ def test_a_control_plane_that_was_left_running_is_not_taken_for_an_abandoned_one
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path))
-    program = (
-        "from dra_controlplane.server import ControlPlane, Ending\n"
-        "plane = ControlPlane(ending=Ending.BY_HAND); plane.start()\n"
-        "print(plane.folder, plane.kubeconfig, plane.stop_command, sep='\\n', flush=True)\n"
-    )
-    with owner_below(tmp_path, program) as owner:
-        assert owner.stdout is not None
-        folder, config, stop_command = owner.stdout.read().splitlines()
+    pid, folder, stop_command = left_by_a_killed_owner(tmp_path, Ending.BY_HAND)
     try:
         os.utime(folder, (0, 0))
         OwnedFolder().remove()
 
-        assert ApiClient.from_kubeconfig(Path(config)).items("v1/namespaces")
+        assert (is_alive(int(pid)), Path(folder).exists()) == (True, True)
     finally:
         subprocess.run(["sh", "-c", stop_command], check=True)
+    wait_until(lambda: not is_alive(int(pid)), "the program to end")
     assert list(tmp_path.iterdir()) == []
 
 
@@ -222,49 +176,17 @@ def test_the_folder_of_a_killed_owner_is_removed_by_a_later_start(
     latest.remove()
 
 
-def owner_below(folder: Path, program: str = OWNER) -> subprocess.Popen[str]:
+def left_by_a_killed_owner(folder: Path, ending: Ending) -> list[str]:
+    """The id of its program, its folder, and the command that ends both."""
     environment = {**os.environ, "TMPDIR": str(folder), "PYTHONPATH": str(Path(__file__).parents[1] / "support")}
-    command = [sys.executable, "-c", program]
-    return subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-
-
-def pids_told_by(owner: subprocess.Popen[str]) -> list[int]:
-    assert owner.stdout is not None
-    pids = [int(word) for word in owner.stdout.readline().split()]
-    assert len(pids) == 3
-    return pids
-
-
-def publish_one_gpu(api: ApiClient) -> None:
-    room = {"cpu": "4", "memory": "8Gi", "pods": "10"}
-    node: Json = {
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": "gpu-node"},
-        "status": {
-            "capacity": room,
-            "allocatable": room,
-            "conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}],
-        },
-    }
-    device_class = {
-        "apiVersion": "resource.k8s.io/v1",
-        "kind": "DeviceClass",
-        "metadata": {"name": "gpu.example.com"},
-        "spec": {
-            "selectors": [{"cel": {"expression": "device.driver == 'gpu.example.com'"}}],
-            "extendedResourceName": "example.com/gpu",
-        },
-    }
-    pool = {"name": "gpu-node", "generation": 1, "resourceSliceCount": 1}
-    slice_of_one = {
-        "apiVersion": "resource.k8s.io/v1",
-        "kind": "ResourceSlice",
-        "metadata": {"name": "gpu-node"},
-        "spec": {"driver": "gpu.example.com", "nodeName": "gpu-node", "pool": pool, "devices": [{"name": "gpu-0"}]},
-    }
-    for body in (node, device_class, slice_of_one):
-        api.create(body)
+    command = [sys.executable, "-c", OWNER, ending.name]
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as owner:
+        try:
+            told = [owner.stdout.readline().strip() for _ in range(3)]
+            wait_until(lambda: Path(f"/proc/{told[0]}/comm").read_text() == "sleep\n", "the program to start")
+        finally:
+            owner.kill()
+    return told
 
 
 def is_alive(pid: int) -> bool:

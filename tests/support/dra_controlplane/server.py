@@ -8,6 +8,7 @@ started them: start from one that lives as long as the control plane has to.
 import atexit
 import enum
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from http.client import HTTPException
 from pathlib import Path
 from typing import Self
@@ -175,7 +176,7 @@ class ControlPlane:
     def start_apiserver(self, seconds: float = READY_SECONDS) -> None:
         """Starts kube-apiserver on its old port and waits until it is ready."""
         self._run_apiserver()
-        self.wait_for("kube-apiserver", self._is_ready, "the API server to be ready", seconds)
+        self.wait_for("kube-apiserver", partial(_is_ready, self.client()), "the API server to be ready", seconds)
 
     def restart_apiserver(self) -> None:
         """An outage of about two seconds: nothing that was written is lost, every connection is."""
@@ -207,7 +208,8 @@ class ControlPlane:
         self.kubeconfig_for_user("admin", group="system:masters")
         self.start_apiserver()
         self._run_controller_manager()
-        self.wait_for("kube-controller-manager", self._has_default_account, "the default service account")
+        account = partial(self.client().find, "v1/serviceaccounts", "default", namespace="default")
+        self.wait_for("kube-controller-manager", account, "the default service account")
 
     def _run_apiserver(self) -> None:
         command = apiserver_command(self._programs, self._ports, self._credentials, self._gates, self._apiserver_flags)
@@ -235,10 +237,10 @@ class ControlPlane:
         target = self.folder / f"{user.replace(':', '-')}.kubeconfig"
         return kubeconfig.write_for_certificate(target, url=self.url, ca=self.ca, certificate=certificate, key=key)
 
-    def wait_for(self, name: str, question: Callable[[], bool], what: str, seconds: float = READY_SECONDS) -> None:
+    def wait_for(self, name: str, question: Callable[[], object], what: str, seconds: float = READY_SECONDS) -> None:
         """Waits for a program to answer. Raises `ControlPlaneError` if it does not, or if any program ends."""
 
-        def answer() -> bool:
+        def answer() -> object:
             for component in self._components.values():
                 if not component.is_running():
                     raise _failure(component, f"{component.name} ended while waiting for {what}")
@@ -249,15 +251,13 @@ class ControlPlane:
         except TimeoutError as error:
             raise _failure(self._components[name], str(error)) from error
 
-    def _is_ready(self) -> bool:
-        try:
-            self.client().request("GET", "/readyz")
-        except (ApiError, ConnectionError, TimeoutError, HTTPException):
-            return False
-        return True
 
-    def _has_default_account(self) -> bool:
-        return self.client().find("v1/serviceaccounts", "default", namespace="default") is not None
+def _is_ready(api: ApiClient) -> bool:
+    try:
+        api.request("GET", "/readyz")
+    except (ApiError, ConnectionError, TimeoutError, HTTPException):
+        return False
+    return True
 
 
 def _failure(component: Component, what: str) -> Exception:
