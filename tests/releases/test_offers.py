@@ -10,8 +10,9 @@ from dra_operator.__main__ import main as operator_main
 from dra_operator.metrics import DEVICES, METRICS, OUTCOMES
 from dra_operator.probes import HttpServer
 from dra_operator.settings import SETTINGS, Settings
+from dra_releases.chart_values import allowed_values, effects
 from dra_releases.names import breaks, call_breaks
-from dra_releases.offers import RELEASES, crd_breaks, crd_fields, json_keys, metric_types, opened
+from dra_releases.offers import RELEASES, crd_breaks, crd_fields, having, json_keys, metric_types, opened
 from dra_simulator.__main__ import main
 from dra_simulator.arguments import actions_of, command_parsers, parser
 
@@ -99,6 +100,15 @@ def test_crds_keep_their_versions_and_fields(offers):
     today = crd_fields(ROOT)
 
     assert [(name, why) for name, old in offers["crds"].items() for why in crd_breaks(old, today[name])] == []
+
+
+@pytest.mark.parametrize("release", having("chart.json"))
+def test_the_chart_takes_the_values_that_it_took_with_the_same_effect(release):
+    chart = opened(release, "chart.json")
+
+    assert set(chart["allowed"]) - set(allowed_values(ROOT)) == set()
+    for example in chart["examples"].values():
+        assert set(example["effects"]) - set(effects(ROOT, example["values"])) == set()
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ from base64 import b64encode
 import pytest
 import yaml
 
-from dra_releases.offers import FOLDER, RELEASES, opened
+from dra_releases.offers import RELEASES, having, opened
 from dra_scheduling import LeadershipChanged, ObjectChanged, Scheduler
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.replay import replay
@@ -21,6 +21,7 @@ from dra_scheduling.wire.guarded_fields import GUARD, GUARDED_ANNOTATION
 from dra_simulator.__main__ import main
 
 each_release = pytest.mark.parametrize("release", RELEASES)
+each_scenario = pytest.mark.parametrize("release", having("objects.json"))
 NEWER = "expected format version 1, got 2: it takes a newer dra-scheduler"
 
 
@@ -60,7 +61,7 @@ def simulated(tmp_path, capsys, dump):
     return main(["simulate", str(path), "-o", "json"]), capsys.readouterr()
 
 
-@each_release
+@each_scenario
 def test_nothing_of_a_dump_is_lost_in_reading(release):
     items = yaml.safe_load(opened(release, "dump.yaml"))["items"]
 
@@ -68,12 +69,21 @@ def test_nothing_of_a_dump_is_lost_in_reading(release):
     assert [path for one in items for path in lost(one, write(read(one)), one["kind"])] == []
 
 
-@each_release
+@each_scenario
 def test_stored_objects_mean_what_the_release_dumped_of_them(release):
     now = {one["metadata"]["uid"]: write(read(one)) for one in opened(release, "objects.json")}
     then = yaml.safe_load(opened(release, "dump.yaml"))["items"]
 
     assert [path for one in then for path in lost(one, now.get(one["metadata"]["uid"], one), one["kind"])] == []
+
+
+@pytest.mark.parametrize("kind", ["HoldSet", "EvictionRecord", "DeviceUsage"])
+@pytest.mark.parametrize("release", [one for one in having("objects.json") if one.endswith("/evictions")])
+def test_nothing_of_the_schedulers_own_records_is_lost_in_reading(release, kind):
+    (raw,) = stored(kind, release)
+    part = "status" if kind == "DeviceUsage" else "spec"
+
+    assert list(lost(raw[part], write(read(raw))[part])) == []
 
 
 @each_release
@@ -91,7 +101,7 @@ def test_a_scheduler_carries_on_the_work_in_flight(release):
     assert scheduler.cluster.ledger.taken_count == 5
 
 
-@pytest.mark.parametrize("release", [one for one in RELEASES if (FOLDER / one / "recording.jsonl.gz").exists()])
+@pytest.mark.parametrize("release", having("recording.jsonl"))
 def test_a_recording_is_decided_as_it_was(release):
     lines = opened(release, "recording.jsonl").splitlines(keepends=True)
 

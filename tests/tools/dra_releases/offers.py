@@ -8,9 +8,16 @@ from pathlib import Path
 import yaml
 
 FOLDER = Path(__file__).parents[2] / "releases"
-RELEASES = sorted(path.parent.name for path in FOLDER.glob("*/offers.json.gz"))
 DATA_KEYS = frozenset({"labels", "annotations"})
 """The keys below these are data."""
+
+
+def having(name):
+    """The releases that have this file, and the folders of their further scenarios that do."""
+    return sorted(path.parent.relative_to(FOLDER).as_posix() for path in FOLDER.rglob(f"{name}.gz"))
+
+
+RELEASES = having("offers.json")
 
 
 def flags_in(help_text):
