@@ -49,6 +49,8 @@ def main():
         routes, types = work_in_flight(release)
         dump = keep(release, folder)
         labels = json.loads(release.python("-c", METRICS))
+        # The copy of a metric under its old prefix has the same labels.
+        labels |= {name.replace("dra_scheduler_", "dra_", 1): one for name, one in labels.items()}
         offers = {
             "names": json.loads(release.python(names.__file__)),
             "flags": release.flags(),
