@@ -30,8 +30,8 @@ class BackgroundWorld(VictimWorld):
 
     def __init__(self, world: Json, readings: int = 10, plan: PlanSettings | None = None) -> None:
         self.searches = Searches()
-        ports = {"deadlines": Readings(readings), "background": self.searches}
-        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **ports)
+        self.ports = {"deadlines": Readings(readings), "background": self.searches}
+        super().__init__(objects_of(world), SchedulerSettings(patience_seconds=PATIENCE, plan=plan), **self.ports)
 
     def add(self, **pods: Json) -> None:
         self.put(*objects({"pods": pods}))
