@@ -142,6 +142,7 @@ def test_a_scheduler_that_is_killed_while_it_adds_a_pod_adds_it_once(
     assert [nominated(claim) for claim in planning.claims()] == [["a", "b"]]
 
 
+@pytest.mark.controlplane
 def test_what_was_ordered_is_known_though_the_watch_is_late(
     planning: Planning, proxy: Proxy, scheduler: RunningOperator
 ) -> None:
