@@ -6,7 +6,8 @@ here. Rules in CEL are put to cel-python, those that compare with a former state
 
 import logging
 from collections.abc import Iterator, Mapping
-from functools import cache
+from dataclasses import dataclass, field
+from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,7 @@ from kube_cel.quantity import Quantity
 
 SCHEMAS = Path(__file__).with_name("crd_schemas.json")
 FORMER_STATE = "oldSelf"
+KEPT_ANSWERS = 4096
 Json = Any
 Schema = Mapping[str, Any]
 
@@ -115,13 +117,26 @@ def _in_list(value: list[Json], schema: Schema, path: str) -> Iterator[WireFault
 
 def _rules(value: Json, schema: Schema, path: str) -> Iterator[WireFault]:
     for rule in schema.get("x-kubernetes-validations", ()):
-        if FORMER_STATE not in rule["rule"] and not _holds(rule["rule"], _with_defaults(value, schema)):
+        if FORMER_STATE in rule["rule"]:
+            continue
+        stored = _with_defaults(value, schema)
+        if not _holds(rule["rule"], _Subject(repr(stored), stored)):
             yield WireFault(path + rule.get("fieldPath", ""), f"expected what the schema demands: {rule['message']}")
 
 
-def _holds(rule: str, value: Json) -> bool:
+@dataclass(frozen=True)
+class _Subject:
+    """A value that is compared by its text, in which 1, 1.0 and true differ."""
+
+    text: str
+    value: Json = field(compare=False)
+
+
+# cel-python takes a millisecond for a rule, and instance types have many equal parts.
+@lru_cache(KEPT_ANSWERS)
+def _holds(rule: str, subject: _Subject) -> bool:
     try:
-        return bool(_program(rule).evaluate({"self": json_to_cel(value)}))
+        return bool(_program(rule).evaluate({"self": json_to_cel(subject.value)}))
     except (CELEvalError, KeyError, TypeError, ValueError):
         # As on a server, a rule that cannot be answered does not hold.
         return False
