@@ -8,15 +8,18 @@ import sys
 
 import pytest
 
+from dra_soak.__main__ import main
 from dra_soak.plans import FIRST_SHARDED
 from dra_soak.planted import PLANTED
 
 COMMAND = [sys.executable, "-m", "dra_soak", "--workers", "1"]
-ENVIRONMENT = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
+# With another hash seed the command starts itself anew, which takes a second.
+ENVIRONMENT = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path), "PYTHONHASHSEED": "0"}
 
 
-def soak(*words: object) -> subprocess.CompletedProcess:
-    return subprocess.run([*COMMAND, *map(str, words)], env=ENVIRONMENT, capture_output=True, text=True, check=False)
+def soak(*words: object, **variables: str) -> subprocess.CompletedProcess:
+    command = [*COMMAND, *map(str, words)]
+    return subprocess.run(command, env=ENVIRONMENT | variables, capture_output=True, text=True, check=False)
 
 
 @pytest.mark.sampled(every=2)
@@ -39,7 +42,7 @@ def test_the_invariants_hold_with_shards() -> None:
 
 def test_a_failing_seed_prints_a_command_that_breaks_the_same_thing_at_the_same_moment() -> None:
     found = soak("--plant", "kept-hold", "--first", 0, "--seeds", 1)
-    again = soak("--plant", "kept-hold", "--seed", 0)
+    again = soak("--plant", "kept-hold", "--seed", 0, PYTHONHASHSEED="1")
 
     assert (found.returncode, again.returncode) == (1, 1)
     assert "replay: make soak SEED=0 PLANT=kept-hold" in found.stdout
@@ -64,8 +67,8 @@ def test_what_a_planted_fault_replaces_still_exists(name: str) -> None:
 
 
 @pytest.mark.parametrize("words", [("--seed", 1, "--trace", "("), ("--seeds", 1, "--trace", "gang")])
-def test_a_trace_that_cannot_work_is_refused(words: tuple[object, ...]) -> None:
-    done = soak(*words)
+def test_a_trace_that_cannot_work_is_refused(words: tuple[object, ...], capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit, match=r"^2$"):
+        main(list(map(str, words)))
 
-    assert done.returncode == 2
-    assert "error: --trace" in done.stderr
+    assert "error: --trace" in capsys.readouterr().err

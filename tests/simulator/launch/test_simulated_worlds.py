@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,8 @@ from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.wire import read_as
 
 WORLDS = Path(__file__).parents[2] / "scheduling" / "provisioning"
+# Both tests ask for the plan of a world.
+dra_once = cache(dra)
 
 
 # What the time is nobody says in files: types rest until a moment after the last that was created.
@@ -47,13 +50,16 @@ def _is_pool(raw: Json) -> bool:
 def simulated(world: Json, *words: str) -> Json:
     text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*standard_classes(), *_stored(world)]})
     gates = ",".join(f"{name}={value}" for name, value in world.get("features", {}).items())
-    ended = dra("simulate", "-", "-o", "json", "--feature-gates", gates, *words, text=text)
+    ended = dra_once("simulate", "-", "-o", "json", "--feature-gates", gates, *words, text=text)
     assert ended.code == 0, ended.err
     found: Json = json.loads(ended.out)
     return found
 
 
-@pytest.mark.parametrize("world", list(worlds()))
+EACH_WORLD = list(worlds())
+
+
+@pytest.mark.parametrize("world", EACH_WORLD)
 def test_what_is_planned_is_printed(world: Json) -> None:
     found = simulated(world)
     known = set(world.get("nodeclaims", {}))
@@ -74,7 +80,7 @@ def test_what_is_planned_is_printed(world: Json) -> None:
         }
 
 
-@pytest.mark.parametrize("world", list(worlds()))
+@pytest.mark.parametrize("world", EACH_WORLD)
 def test_pods_that_a_node_is_made_for_run_once_it_is_up(world: Json) -> None:
     planned, launched = simulated(world), simulated(world, "--launch")
     names = {claim["metadata"]["name"] for claim in planned["nodeClaims"]}
