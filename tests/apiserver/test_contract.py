@@ -1,6 +1,6 @@
 """What the operator relies on, asked of the server in memory and of the real one. Their answers have to be equal."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable
 from functools import partial
 from urllib.parse import quote
 
@@ -10,8 +10,7 @@ from msgspec.structs import replace
 from dra_apiserver.contract import Conversation, RealConversation
 from dra_apiserver.served_kinds import usual_kinds
 from dra_apiserver.server import APPLY_PATCH
-from dra_cluster.cluster import Cluster
-from dra_cluster.namespaces import own_namespace
+from dra_controlplane.client import ApiClient
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Json
 from dra_kube.errors import BudgetError, ConflictError, MissingError
 from dra_kube.resources import Target
@@ -419,15 +418,11 @@ async def test_the_server_in_memory_keeps_the_contract(name: str) -> None:
     await in_memory(name)
 
 
-@pytest.fixture
-def real(apart: Cluster) -> Iterator[RealConversation]:
-    with own_namespace(apart.api) as namespace:
-        yield RealConversation(namespace, apart.api)
-
-
-@pytest.mark.controlplane
 @pytest.mark.parametrize("name", STORIES)
-async def test_the_real_server_gives_the_same_answers(name: str, real: RealConversation) -> None:
+async def test_the_real_server_gives_the_same_answers(
+    name: str, api: ApiClient, namespace: str, nobody_else: None
+) -> None:
+    real = RealConversation(namespace, api)
     await STORIES[name](real)
 
     differences = list((await in_memory(name, real.namespace)).differences(real))
