@@ -50,8 +50,8 @@ class Client:
         self._kind, self._path = kind, path
         self.api: HttpApi | None = None
 
-    def use(self, cluster: dict, user: dict) -> None:
-        path = str(write_kubeconfig(self._path, cluster, user))
+    def use(self, address: dict, user: dict) -> None:
+        path = str(write_kubeconfig(self._path, address, user))
         if self._kind == "dra":
             self._live = LiveCluster(None, path)
         else:
@@ -93,7 +93,7 @@ async def client(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
 
 
 @pytest.fixture
-def cluster(control_plane: ControlPlane) -> dict:
+def address(control_plane: ControlPlane) -> dict:
     return {"server": control_plane.url, "certificate-authority": str(control_plane.ca)}
 
 
@@ -122,10 +122,10 @@ def in_files(folder: Path, certificate: dict[str, str]) -> dict[str, str]:
 
 @pytest.mark.parametrize("version", [V1, f"{V1}beta1"])
 async def test_a_plugin_runs_once_more_after_a_refusal(
-    client: Client, cluster: dict, token: str, tmp_path: Path, version: str
+    client: Client, address: dict, token: str, tmp_path: Path, version: str
 ) -> None:
     plugin = LoginPlugin(tmp_path, version, token="revoked")  # noqa: S106
-    client.use(cluster, plugin.user)
+    client.use(address, plugin.user)
     plugin.give(token=token)
 
     assert await client.name_after_a_refusal() == ACCOUNT
@@ -134,10 +134,10 @@ async def test_a_plugin_runs_once_more_after_a_refusal(
 
 
 async def test_the_renewed_certificate_of_a_plugin_replaces_open_connections(
-    client: Client, cluster: dict, control_plane: ControlPlane, tmp_path: Path
+    client: Client, address: dict, control_plane: ControlPlane, tmp_path: Path
 ) -> None:
     plugin = LoginPlugin(tmp_path, **certificate_of(control_plane, "ada"), expirationTimestamp="2000-01-01T00:00:00Z")
-    client.use(cluster, plugin.user)
+    client.use(address, plugin.user)
     assert await client.name() == "ada"
 
     plugin.give(**certificate_of(control_plane, "bob"))
@@ -146,10 +146,10 @@ async def test_the_renewed_certificate_of_a_plugin_replaces_open_connections(
 
 
 async def test_a_certificate_that_is_renewed_on_disk_is_taken(
-    client: Client, cluster: dict, control_plane: ControlPlane, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    client: Client, address: dict, control_plane: ControlPlane, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("dra_access.connection.REREAD_SECONDS", 0)
-    client.use(cluster, in_files(tmp_path, certificate_of(control_plane, "ada")))
+    client.use(address, in_files(tmp_path, certificate_of(control_plane, "ada")))
     assert await client.name() == "ada"
 
     in_files(tmp_path, certificate_of(control_plane, "bob"))
@@ -158,21 +158,21 @@ async def test_a_certificate_that_is_renewed_on_disk_is_taken(
 
 
 async def test_a_token_file_is_read_again_after_a_refusal(
-    client: Client, cluster: dict, token: str, tmp_path: Path
+    client: Client, address: dict, token: str, tmp_path: Path
 ) -> None:
     (tmp_path / "token").write_text("revoked")
-    client.use(cluster, {"tokenFile": "token"})
+    client.use(address, {"tokenFile": "token"})
     (tmp_path / "token").write_text(f"{token}\n")
 
     assert await client.name_after_a_refusal() == ACCOUNT
 
 
 async def test_a_user_is_impersonated(
-    client: Client, cluster: dict, control_plane: ControlPlane, tmp_path: Path
+    client: Client, address: dict, control_plane: ControlPlane, tmp_path: Path
 ) -> None:
     extra = {"example.com/scopes": ["a", "b"]}
     wanted = {"as": "zoë", "as-uid": "7", "as-groups": ["one", "two"], "as-user-extra": extra}
-    client.use(cluster, in_files(tmp_path, certificate_of(control_plane, "root", "system:masters")) | wanted)
+    client.use(address, in_files(tmp_path, certificate_of(control_plane, "root", "system:masters")) | wanted)
 
     groups = ["one", "two", "system:authenticated"]
     assert await client.whoami() == {"username": "zoë", "uid": "7", "groups": groups, "extra": extra}
@@ -184,14 +184,14 @@ async def test_a_proxy_leads_to_a_server_of_another_name(
 ) -> None:
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain(*control_plane.server_certificate("tunnel"))
-    cluster = {"server": BEHIND, "certificate-authority": str(control_plane.ca), "tls-server-name": "localhost"}
+    address = {"server": BEHIND, "certificate-authority": str(control_plane.ca), "tls-server-name": "localhost"}
     with tunnelling(urlsplit(control_plane.url).port, LOGIN, tls if way == "https" else None) as (port, asked):
         if way == "HTTPS_PROXY":
             monkeypatch.setenv(way, f"{LOGIN}@127.0.0.1:{port}")
             monkeypatch.setenv("NO_PROXY", "other.invalid")
         else:
-            cluster["proxy-url"] = f"{way}://{LOGIN}@127.0.0.1:{port}"
-        client.use(cluster, {"token": token})
+            address["proxy-url"] = f"{way}://{LOGIN}@127.0.0.1:{port}"
+        client.use(address, {"token": token})
 
         assert [await client.name(), await client.name()] == [ACCOUNT] * 2
         assert asked == ["cluster.invalid"]
@@ -199,9 +199,9 @@ async def test_a_proxy_leads_to_a_server_of_another_name(
 
 @pytest.mark.parametrize(("scheme", "reason"), [("http", "407"), ("socks5", "refused the login")])
 async def test_a_proxy_that_refuses_is_named_without_any_secret(
-    client: Client, cluster: dict, tunnel: tuple[int, list[str]], scheme: str, reason: str
+    client: Client, address: dict, tunnel: tuple[int, list[str]], scheme: str, reason: str
 ) -> None:
-    client.use({**cluster, "proxy-url": f"{scheme}://me:hunter3@127.0.0.1:{tunnel[0]}"}, {"token": "hunter4"})
+    client.use({**address, "proxy-url": f"{scheme}://me:hunter3@127.0.0.1:{tunnel[0]}"}, {"token": "hunter4"})
 
     said = await client.failure()
 
@@ -210,15 +210,15 @@ async def test_a_proxy_that_refuses_is_named_without_any_secret(
 
 
 @pytest.mark.parametrize("wrong", ["name", "authority"])
-async def test_name_and_chain_are_verified(client: Client, cluster: dict, tmp_path: Path, wrong: str) -> None:
+async def test_name_and_chain_are_verified(client: Client, address: dict, tmp_path: Path, wrong: str) -> None:
     other = {"certificate-authority": str(Authority(tmp_path).certificate)}
-    client.use(cluster | ({"tls-server-name": "other.invalid"} if wrong == "name" else other), {})
+    client.use(address | ({"tls-server-name": "other.invalid"} if wrong == "name" else other), {})
 
     assert "certificate verify failed" in await client.failure()
 
 
-async def test_a_server_is_not_verified_if_the_kubeconfig_says_so(client: Client, cluster: dict, token: str) -> None:
-    client.use({"server": cluster["server"], "insecure-skip-tls-verify": True}, {"token": token})
+async def test_a_server_is_not_verified_if_the_kubeconfig_says_so(client: Client, address: dict, token: str) -> None:
+    client.use({"server": address["server"], "insecure-skip-tls-verify": True}, {"token": token})
 
     assert await client.name() == ACCOUNT
 
@@ -253,10 +253,10 @@ def test_python_3_13_takes_an_authority_without_key_usage(control_plane: Control
 
 
 def test_dra_runs_a_plugin_once_and_says_in_one_line_that_it_failed(
-    cluster: dict, control_plane: ControlPlane, tmp_path: Path
+    address: dict, control_plane: ControlPlane, tmp_path: Path
 ) -> None:
     plugin = LoginPlugin(tmp_path, **certificate_of(control_plane, "root", "system:masters"))
-    path = str(write_kubeconfig(tmp_path / "config", cluster, plugin.user))
+    path = str(write_kubeconfig(tmp_path / "config", address, plugin.user))
     assert (dra("queues", "--kubeconfig", path).code, len(plugin.runs)) == (0, 1)
 
     plugin.fail("Your login has expired.\nRun: cloud login\n")
@@ -291,13 +291,13 @@ def test_the_operator_watches_and_binds_through_a_proxy_and_a_change_of_certific
     certificate = certificate_of(control_plane, "root", "system:masters")
     plugin = LoginPlugin(tmp_path, token="hunter5")  # noqa: S106
     with tunnelling(urlsplit(control_plane.url).port, LOGIN) as (port, _):
-        cluster = {
+        address = {
             "server": BEHIND,
             "certificate-authority": str(control_plane.ca.with_name("ca-without-key-usage.crt")),
             "tls-server-name": "localhost",
             "proxy-url": f"http://{LOGIN}@127.0.0.1:{port}",
         }
-        path = write_kubeconfig(tmp_path / "config", cluster, plugin.user)
+        path = write_kubeconfig(tmp_path / "config", address, plugin.user)
         settings = {"DRA_ROLES": "scheduler,binder"}
         operator = RunningOperator("far", kubeconfig=path, folder=tmp_path, settings=settings, command=PRELOADED)
         with started(operator):
