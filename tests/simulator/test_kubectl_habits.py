@@ -210,7 +210,7 @@ def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch:
         shutil.copy(CLUSTER, copy)
     Path("new-job.yaml").write_text(json.dumps(JOB))
     Path("week.csv").write_text("submit,duration,gpus\n0,1h,1\n")
-    with HttpFront(yaml.safe_load(dra("dump", "-f", "cluster.yaml").out)["items"]) as server:
+    with HttpFront(json.loads(dra("dump", "-f", "cluster.yaml", "-o", "json").out)["items"]) as server:
         monkeypatch.setenv("KUBECONFIG", str(server.kubeconfig(tmp_path)))
         text = ""
         for words in calls:

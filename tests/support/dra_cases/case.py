@@ -19,6 +19,7 @@ Its fields, where every pod that is to be scheduled has to be in one of the two 
     offline: why an API server cannot be brought into this state
 """
 
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -84,8 +85,9 @@ class Case(msgspec.Struct, frozen=True, kw_only=True):
         return ",".join(f"{name}={value}" for name, value in self.expectation.feature_gates.items())
 
 
+@cache
 def cases() -> tuple[Case, ...]:
-    """Return all cases by name."""
+    """Return all cases by name. All tests share them, so none may change one."""
     return tuple(_read(path) for path in sorted(FOLDER.glob("*.yaml")))
 
 

@@ -121,7 +121,7 @@ def crd_schemas() -> str:
     """The schemas of our own kinds as `dra` carries them, by `apiVersion Kind`, without what only people read."""
     found = {}
     for path in sorted((ROOT / "crds").glob("*.yaml")):
-        spec = yaml.safe_load(path.read_text())["spec"]
+        spec = yaml.load(path.read_text(), yaml.CSafeLoader)["spec"]
         for version in spec["versions"]:
             kind = f"{spec['group']}/{version['name']} {spec['names']['kind']}"
             found[kind] = _undescribed(version["schema"]["openAPIV3Schema"])
