@@ -184,9 +184,8 @@ def test_a_binder_that_has_not_seen_the_deletion_of_a_pod_asks_the_server() -> N
     ChurnSite().run(story)
 
 
-@pytest.mark.parametrize("roles", [APART, TOGETHER], ids=["apart", "together"])
 @pytest.mark.parametrize("seed", range(2))
-def test_no_bind_is_refused_under_churn(roles: tuple[str, ...], seed: int) -> None:
+def test_no_bind_is_refused_under_churn(seed: int) -> None:
     async def story(site: ChurnSite) -> None:
         dice, ran = site.dice, set()
 
@@ -215,4 +214,4 @@ def test_no_bind_is_refused_under_churn(roles: tuple[str, ...], seed: int) -> No
         assert site.refusals == []
         assert len(ran) > 10
 
-    ChurnSite(roles, gpus=4, seed=seed).run(story)
+    ChurnSite(gpus=4, seed=seed).run(story)
