@@ -6,11 +6,12 @@ from typing import NamedTuple
 
 import pytest
 import yaml
-from hypothesis import assume, given
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from dra_cases.command import Ended, as_list, dra
 from dra_cases.mutilation import Json, mutilated
+from dra_cases.sampling import sample_size
 from dra_scheduling.wire import write
 from dra_simulator.complete import complete
 from dra_simulator.load import Loaded, Manifest
@@ -34,6 +35,8 @@ DEVICES = world_of("devices", "--all-pods")
 SUPPLY = world_of("supply", "--launch")
 POD_RULES = world_of("pod_rules", "--launch")._replace(neighbour=DEVICES.neighbour)
 each_world = pytest.mark.parametrize("world", [DEVICES, SUPPLY, POD_RULES], ids=lambda world: world.name)
+# An example runs whole commands, so the sample has half as many as usual.
+few_examples = settings(max_examples=sample_size(settings().max_examples, every=2))
 
 
 def run(objects: list[Json], *words: str) -> Ended:
@@ -73,6 +76,7 @@ def test_a_dump_of_the_world_has_the_same_outcome_and_no_errors(world: World) ->
 
 
 @each_world
+@few_examples
 @given(data=st.data())
 def test_whatever_is_next_door_a_sound_pod_gets_its_device(world: World, data: st.DataObject) -> None:
     objects = [*data.draw(mutilated(world.objects)), *world.neighbour]
@@ -82,6 +86,7 @@ def test_whatever_is_next_door_a_sound_pod_gets_its_device(world: World, data: s
 
 
 @each_world
+@few_examples
 @given(data=st.data())
 def test_whatever_is_wrong_the_checks_name_object_and_path(world: World, data: st.DataObject) -> None:
     ended = run(data.draw(mutilated(world.objects)), "check", "-", "-o", "json")
@@ -94,12 +99,14 @@ def test_whatever_is_wrong_the_checks_name_object_and_path(world: World, data: s
         assert "\n" not in finding["message"]
 
 
+@few_examples
 @given(mutilated(SUPPLY.objects))
 def test_whatever_is_wrong_lists_and_what_if_end_well(objects: list[Json]) -> None:
     for words in (["nodeclaims", "-f", "-"], ["simulate", "-", "--without-node", "n1"]):
         assert run(objects, *words, "-o", "json").code in {0, 1, 2}
 
 
+@few_examples
 @given(mutilated(SUPPLY.objects))
 def test_types_say_of_a_pod_what_the_plan_does(objects: list[Json]) -> None:
     told = run([*objects, *SUPPLY.neighbour], "simulate", "-", "--explain", "next-door/sound")
@@ -108,6 +115,7 @@ def test_types_say_of_a_pod_what_the_plan_does(objects: list[Json]) -> None:
     assert supply["refusals"] == []
 
 
+@few_examples
 @given(mutilated(DEVICES.objects))
 def test_the_figures_of_a_story_add_up_and_fit_what_is_decided(objects: list[Json]) -> None:
     ended = run(objects, "simulate", "-", "--explain", "victim")
@@ -126,6 +134,7 @@ BROKEN = {"InvalidClaim", "InvalidDeviceClass", "DeviceClassMissing"}
 CLAIM = "ResourceClaim default/choosy"
 
 
+@few_examples
 @given(mutilated(DEVICES.objects))
 def test_the_checks_know_what_the_scheduler_refuses(objects: list[Json]) -> None:
     ended = run(objects, "simulate", "-")
