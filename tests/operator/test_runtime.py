@@ -1,15 +1,18 @@
+import asyncio
 from collections.abc import Awaitable, Callable
 from typing import cast
 
 import kopf
 import pytest
+from kopf._cogs.clients import watching
 
 from dra_operating.clock import ManualClock
 from dra_operator.api_resources import WATCHED
 from dra_operator.runtime import Runtime
 from dra_operator.settings import Settings
 from dra_operator.watch.handlers import stop
-from dra_operator.watch.tuning import WATCH_SECONDS, Forever, NoDiff, NoProgress, tune
+from dra_operator.watch.tuning import SILENT_SECONDS, WATCH_SECONDS, Forever, NoDiff, NoProgress, tune
+from dra_soak.virtual_loop import VirtualLoop
 
 
 class Process:
@@ -91,6 +94,29 @@ def test_kopf_keeps_nothing_on_watched_objects() -> None:
     assert settings.persistence.diffbase_storage.build(body=body) == {}
     assert settings.persistence.diffbase_storage.fetch(body=body) is None
     assert not settings.posting.enabled
+
+
+def test_a_watch_of_kopf_outlives_an_event_that_is_handled_past_its_silence(monkeypatch: pytest.MonkeyPatch) -> None:
+    settings = kopf.OperatorSettings()
+    settings.peering.clusterwide = True
+    tune(settings)
+
+    async def stream(**_):
+        yield "first"
+        yield "second"
+
+    async def handled() -> list[str]:
+        pods, never, found = kopf.Resource("", "v1", "pods"), asyncio.get_running_loop().create_future(), []
+        async for event in watching.watch_objs(
+            settings=settings, resource=pods, namespace=None, operator_pause_waiter=never
+        ):
+            await asyncio.sleep(2 * SILENT_SECONDS)
+            found.append(event)
+        return found
+
+    monkeypatch.setattr(watching.api, "stream", stream)
+
+    assert VirtualLoop().run(handled()) == ["first", "second"]
 
 
 def test_an_api_server_that_is_away_is_waited_for_without_end() -> None:

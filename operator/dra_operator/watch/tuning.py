@@ -1,5 +1,6 @@
 """Kopf's settings as this operator needs them: nothing is written onto watched objects, and no watch dies unnoticed."""
 
+import math
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -79,7 +80,9 @@ def tune(settings: kopf.OperatorSettings) -> None:
     settings.watching.initial_streaming = False
     settings.watching.chunk_size = CHUNK
     settings.watching.server_timeout = WATCH_SECONDS
-    settings.watching.inactivity_timeout = SILENT_SECONDS
+    settings.watching.client_timeout = SILENT_SECONDS
+    # Kopf's own limit also runs while an event is handled. If it ends then, it cancels the watch for good.
+    settings.watching.inactivity_timeout = math.inf
     settings.watching.connect_timeout = CONNECT_SECONDS
     settings.networking.connect_timeout = CONNECT_SECONDS
     settings.networking.request_timeout = REQUEST_SECONDS
