@@ -25,7 +25,8 @@ def own_namespace(api: ApiClient) -> Iterator[str]:
     yield name
     api.put(api.get("v1/namespaces", name) | {"spec": {"finalizers": []}}, subresource="finalize")
     api.delete("v1/namespaces", name)
-    for resource in ("v1/pods", *READ):
+    api.delete_each("v1/pods", namespace=name, options=AT_ONCE)
+    for resource in READ:
         try:
             api.request("DELETE", path_of(resource, namespace=name), AT_ONCE)
         except ApiError as error:

@@ -142,7 +142,7 @@ class RealCluster:
         """Deletes the pods of a namespace, and waits until claims are deallocated and drivers have unprepared them."""
         for kind in (DEPLOYMENTS, "apps/v1/replicasets"):
             self.api.request("DELETE", path_of(kind, namespace=namespace))
-        self.api.request("DELETE", path_of(PODS, namespace=namespace), {"gracePeriodSeconds": 1})
+        self.api.delete_each(PODS, namespace=namespace, options={"gracePeriodSeconds": 1})
         self.mirror.catch_up(namespace)
         self.mirror.until(lambda: not self.mirror.items(PODS, namespace), "all pods to end", seconds=PATIENCE)
         self.mirror.until(lambda: not devices_taken(self.mirror), "all devices to be free")
