@@ -49,8 +49,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     usual = sampling.PROFILE if config.getoption("sample") else "reproducible"
     settings.load_profile(os.environ.get("DRA_HYPOTHESIS", usual))
-    # By default, looking for garbage takes a tenth of the time.
+    # By default, looking for garbage takes a tenth of the time, and more in Kubernetes' programs.
     gc.set_threshold(20_000)
+    os.environ.setdefault("GOGC", "400")
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:

@@ -4,7 +4,6 @@ A test that asks for `api`, `control_plane` or `storage` is marked by that. `DRA
 """
 
 import os
-from collections import Counter
 
 import pytest
 
@@ -15,13 +14,12 @@ from dra_controlplane.installation import BASE, DEVELOPMENT
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    cases = Counter()
     for item in items:
         if mark := item.get_closest_marker("some_on_server"):
-            test = item.nodeid.partition("[")[0]
-            if cases[test] % mark.kwargs["every"] == 0:
+            # The number of the case among all of its test, whichever of them were chosen.
+            (number,) = set(item.callspec.indices.values())
+            if number % mark.kwargs["every"] == mark.kwargs.get("first", 0):
                 item.add_marker(pytest.mark.controlplane)
-            cases[test] += 1
         if os.environ.get("DRA_ON_SERVER") and {"cluster", "apart"}.intersection(item.fixturenames):
             item.add_marker(pytest.mark.controlplane)
 

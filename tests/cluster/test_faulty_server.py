@@ -21,7 +21,7 @@ def test_a_pod_is_bound_once_whatever_a_write_meets(world: World, proxy: Proxy, 
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.some_on_server(every=6)
+@pytest.mark.some_on_server(every=6, first=5)
 def test_a_pod_is_decided_once_whatever_the_decision_meets(world: World, proxy: Proxy, fault: str) -> None:
     rule = proxy.disturb(DECISION, FAULTS[fault])
     begin_bind(world)

@@ -9,7 +9,7 @@ from dra_cluster.world import World
 
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", WRITES)
-@pytest.mark.some_on_server(every=14)
+@pytest.mark.some_on_server(every=14, first=3)
 def test_a_bind_is_finished_by_the_next_binder(
     world: World, proxy: Proxy, binder: RunningOperator, write: str, moment: str
 ) -> None:

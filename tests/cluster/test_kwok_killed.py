@@ -37,7 +37,7 @@ def kill_at(hold: Hold, provider: RunningOperator) -> None:
 
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", LAUNCH)
-@pytest.mark.some_on_server(every=20)
+@pytest.mark.some_on_server(every=20, first=1)
 def test_a_launch_is_finished_by_the_next_one(
     kwok: Kwok, proxy: Proxy, provider: RunningOperator, write: str, moment: str
 ) -> None:

@@ -14,7 +14,6 @@ from dra_cluster.whole import Whole
 EXTENDED = "nvidia.com/gpu"
 SETTINGS = {"disruption_interval_seconds": "0.3"}
 AT_ONCE = {"consolidateAfter": "0s", "budgets": [{"nodes": "100%"}]}
-FEWEST_WRITES = 43
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
 
@@ -47,8 +46,8 @@ def live_and_end(scene: Scene) -> None:
     scene.end_machines()
 
 
-# About sixty writes are all that there are.
-@pytest.mark.parametrize("number", [1, 8, 15, 22, 29, 36, 43, 50, 57])
+# About 55 writes are all that there are.
+@pytest.mark.parametrize("number", [1, 8, 15, 22, 29, 36, 43, 48, 51])
 def test_a_life_that_is_cut_is_gone_on_with(scene: Scene, proxy: Proxy, whole: Whole, number: int) -> None:
     scene.open_pool()
     scene.machine("gpus", scene.group("gpu", 8))
@@ -58,7 +57,7 @@ def test_a_life_that_is_cut_is_gone_on_with(scene: Scene, proxy: Proxy, whole: W
 
     live_and_end(scene)
 
-    assert rule.hits or number > FEWEST_WRITES
+    assert rule.hits
     assert len(made(proxy, before)) == 2
 
 

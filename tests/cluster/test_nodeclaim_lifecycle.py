@@ -85,7 +85,7 @@ def test_a_node_opens_step_by_step_in_the_order_of_the_checks(machines: Machines
 
 @pytest.mark.parametrize("moment", ["before", "after"])
 @pytest.mark.parametrize("write", WRITES)
-@pytest.mark.some_on_server(every=20)
+@pytest.mark.some_on_server(every=20, first=1)
 def test_a_life_goes_on_where_a_killed_process_left_it(
     machines: Machines, proxy: Proxy, nodeclaims: RunningOperator, write: str, moment: str
 ) -> None:

@@ -99,3 +99,4 @@ def test_a_binding_of_the_last_leader_cannot_arrive_after_the_takeover(
 
     wait_until(lambda: first.ask("/healthz")[0] and not leads(first), "the first replica to know")
     wait_until(lambda: leads(second), "the second replica to lead on")
+    assert bind_one(ready, "p")

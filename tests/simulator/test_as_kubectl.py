@@ -115,4 +115,5 @@ def test_kubectl_and_a_real_server_agree(control_plane: ControlPlane, tmp_path: 
     ended = applied(
         control_plane, tmp_path, {names[case]: f"---\n{text}".encode() for case, (text, _) in REFUSED.items()}
     )
+    assert ended.returncode == 1
     assert [case for case, name in names.items() if f"/{name}.yaml" not in ended.stderr] == [], ended.stderr

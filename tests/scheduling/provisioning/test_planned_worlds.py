@@ -9,7 +9,6 @@ import pytest
 
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
-from dra_cases.sampling import sample_size
 from dra_cases.turns import Play, steps_of, unlike
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.provisioning import PlanOptions
@@ -59,7 +58,7 @@ def test_a_part_of_a_plan_that_is_undone_is_planned_again_as_before(case: Json) 
     for step in steps_of(case):
         play.add(step)
         asked = sorted(asked_for(play.cluster), key=planning_order)
-        for kept in {*(len(asked) // 2, 0, 1)[: sample_size(3)]}:
+        for kept in {0, 1, len(asked) // 2}:
             with play.cluster.statement() as trial:
                 planner = Planner(play.cluster, PlanOptions())
                 places(planner, asked[:kept])
