@@ -1,5 +1,6 @@
 import gc
 import os
+import signal
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -52,6 +53,9 @@ def pytest_configure(config: pytest.Config) -> None:
     # By default, looking for garbage takes a tenth of the time, and more in Kubernetes' programs.
     gc.set_threshold(20_000)
     os.environ.setdefault("GOGC", "400")
+    if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
+        # So a shell starts a background job. Programs that tests interrupt would inherit that, but not a handler.
+        signal.signal(signal.SIGINT, lambda *_: None)
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:

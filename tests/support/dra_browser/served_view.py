@@ -31,9 +31,6 @@ class ServedView:
         self._folder = tempfile.TemporaryDirectory(prefix="dra-ui-")
         self._log = Path(self._folder.name, "output")
         command = [*guarded(), self._python, "-m", "dra_simulator", "ui", *self._words]
-        if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
-            # So a shell starts a background job. The view would inherit that, but not a handler.
-            signal.signal(signal.SIGINT, lambda *_: None)
         with self._log.open("wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:
