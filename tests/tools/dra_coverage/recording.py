@@ -19,14 +19,20 @@ def start(root: str, log: str) -> None:
     if monitoring.get_tool(tool):
         return
     folders = tuple(f"{root}/{folder}/" for folder in PRODUCT)
-    descriptor = os.open(log, os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+    flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT
+
+    # Opened each time, since a forked copy of the operator closes what it inherits.
+    def append(line, open_=os.open, write=os.write, close=os.close):
+        descriptor = open_(log, flags, 0o644)
+        write(descriptor, line.encode())
+        close(descriptor)
 
     def recorder(way: str):
         # Bound here, since a module's names are gone while the interpreter ends.
-        def record(code, offset, _target=None, write=os.write, name=name_of, disable=monitoring.DISABLE):
+        def record(code, offset, _target=None, name=name_of, disable=monitoring.DISABLE):
             if code.co_filename.startswith(folders):
                 file = code.co_filename[len(root) + 1 :]
-                write(descriptor, f"{name(file, code, 0 if way == 'enter' else offset, way)}\n".encode())
+                append(f"{name(file, code, 0 if way == 'enter' else offset, way)}\n")
             return disable
 
         return record
