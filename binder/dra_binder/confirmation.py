@@ -1,15 +1,16 @@
 """Asks the API server before a bind is refused: the scheduler may have seen a release that the cache has not."""
 
-from dra_binder.allocations import is_same_allocation
-from dra_binder.plan import Plan, binding_state
+from dra_binder.allocations import devices_of
+from dra_binder.plan import Bound, Plan, binding_state
 from dra_binder.ports import Ports
 from dra_binder.prechecks import Taken, refusal
 from dra_binder.steps import read_claims, read_pod
 from dra_binder.stops import GiveUp, Retry
 from dra_binder.undo import find_claim
 from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
 
 
 async def usable_claims(
@@ -39,7 +40,30 @@ async def _confirmed(
 
 
 async def _still_holds(ports: Ports, cached: ResourceClaim | BindRequest) -> bool:
-    if isinstance(cached, BindRequest):
-        return binding_state(cached, await read_pod(ports.pods, cached.pod_key)) is None
-    claim = await find_claim(ports.claims, cached.key)
-    return claim is not None and is_same_allocation(claim.status.allocation, cached.status.allocation)
+    if isinstance(cached, ResourceClaim):
+        return await _may_have(ports, cached.key, cached.status.allocation)
+    pod = await read_pod(ports.pods, cached.pod_key)
+    state = binding_state(cached, pod)
+    if pod is None or not isinstance(state, Bound):
+        return state is None
+    return any([await _may_have(ports, key, allocation) for key, allocation in _promised(cached, pod)])
+
+
+def _promised(request: BindRequest, pod: Pod) -> list[tuple[ObjectKey | None, AllocationResult | None]]:
+    """Return the request's allocations, each with its claim if the pod names it."""
+    keys = claim_keys(pod)
+    found = [(keys.get(one.name), one.allocation) for one in request.spec.resource_claim_allocations]
+    if (extended := request.spec.extended_resource_claim_allocation) is not None:
+        status = pod.status.extended_resource_claim_status
+        found.append(
+            (ObjectKey(pod.key.namespace, status.resource_claim_name) if status else None, extended.allocation)
+        )
+    return found
+
+
+async def _may_have(ports: Ports, key: ObjectKey | None, allocation: AllocationResult | None) -> bool:
+    """Whether the server leaves open that the claim has one of these devices. A share counts, unlike in `clash`."""
+    if key is None:
+        return True
+    claim = await find_claim(ports.claims, key)
+    return claim is not None and not set(devices_of(allocation)).isdisjoint(devices_of(claim.status.allocation))
