@@ -149,7 +149,7 @@ class CooldownHolds(LoopPart):
         """
         if not held_by(holder, allocation).shares:
             return
-        users = [one for one in self.state if holder in one.allocations]
+        users = sorted(map(_cooldown_of, self._book.of_holder(COOLDOWN, holder)), key=lambda one: one.until)
         for one in users:
             allocations = dict(one.allocations)
             allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)

@@ -16,7 +16,7 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
-from dra_scheduling.cycle.allocate_gang import TO_THE_END
+from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
 from dra_scheduling.cycle.background_searches import PLAN, BackgroundSearches, TooLongError, search_key
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
 from dra_scheduling.cycle.equal_jobs import EqualJobs
@@ -39,6 +39,7 @@ from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.search_findings import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.turn_search import TurnSearch, current_finding, search_in_full, would_overtake
+from dra_scheduling.cycle.unseen_allocations import bind_holds
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
@@ -306,7 +307,9 @@ class JobTurns:
 
         def victims_for(refused: Sequence[Refused]) -> FoundVictims | None:
             may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
-            return self._preemption.look_ahead(refused, now, budget.is_late) if may_search else None
+            if not may_search or self._fits_soon(refused, budget, TO_THE_END):
+                return None
+            return self._preemption.look_ahead(refused, now, budget.is_late)
 
         search = partial(search_in_full, self.cluster, self._tried(pods), budget, self._hints, victims_for)
         self._searches.put_off(key, pods, search)
@@ -333,6 +336,8 @@ class JobTurns:
             return found, steps
         if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
             searched, more = self._preemption.delayed(refused, end), 0
+        elif self._fits_soon(refused, budget, search or TO_THE_END):
+            searched, more = self._preemption.needless(refused), 0
         else:
             find = find_victims if search is None else search.find_victims
             searched, more = self._preemption.search(refused, now, budget.is_late, find)
@@ -353,6 +358,15 @@ class JobTurns:
         if any(keeper_of(self.cluster, one.pod) for one in refused):
             return False
         return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
+
+    def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
+        """Whether the job fits once the devices of abandoned binds are free."""
+        cluster = self.cluster
+        if not (holds := bind_holds(cluster.holds)):
+            return False
+        with cluster.statement() as trial:
+            cluster.holds.lift(holds)
+            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self._hints).assignments)
 
     def _hints(self, pod: Pod) -> NodeHints:
         only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)

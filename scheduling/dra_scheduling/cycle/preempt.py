@@ -168,6 +168,11 @@ class Preemption(LoopPart):
         why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
         return _as_delayed(replace(one, message=f"{one.message}; {why}") for one in refused)
 
+    def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
+        """Return the outcomes of a job that only waits for the devices of abandoned binds."""
+        why = "preemption: not needed, it fits once the devices of an abandoned bind are free"
+        return _as_delayed(replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused)
+
     def _has_cause(self, job: Job) -> bool:
         """Whether a search can say anything without queues: of lower pods, terminating ones, or idle claims."""
         cluster = self._cluster

@@ -159,7 +159,7 @@ class Scheduler:
             self._victims,
             self._shares,
             self._forced,
-            UnseenAllocations(self.cluster, settings.cooldown_seconds, known.released_claims)
+            UnseenAllocations(self.cluster, settings.cooldown_seconds, self._pods.in_flight, known)
             if settings.cooldown_seconds
             else None,
             FaultEvictions(self.cluster, settings.eviction, self._evictions, known.faults)

@@ -118,6 +118,8 @@ class SchedulerState(Value, frozen=True, kw_only=True):
     last_charges: tuple[LastCharge, ...] = ()
     forced_deletions: tuple[PodCooldown, ...] = ()
     released_claims: dict[str, tuple[Holder, ...]] = field(default_factory=dict)
+    dropped_decisions: tuple[str, ...] = ()
+    unanswered_holds: dict[str, tuple[str, ...]] = field(default_factory=dict)
     vanished_pools: tuple[VanishedPool, ...] = ()
     assignments: tuple[Assignment, ...] = ()
     promises: tuple[Promise, ...] = ()

@@ -4,17 +4,19 @@ The binder's write may be under way, or the watch of claims behind. Nothing says
 devices get a cool-down. It ends early when the claim takes them over or is removed.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.events import BindRequestWrite, Event, WriteResult
+from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, WriteResult
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
-from dra_scheduling.model.holds import COOLDOWN, Hold
+from dra_scheduling.model.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.claim_book import Intent
+from dra_scheduling.state.hold_book import HoldBook
 
 PREFIX = "bind "
 """Of the id of these holds. The pod's UID follows it."""
@@ -23,16 +25,26 @@ PREFIX = "bind "
 class UnseenAllocations(LoopPart):
     """Makes and ends these holds. `CooldownHolds` saves them with its own."""
 
-    __slots__ = ("_book", "_cluster", "_over", "_seconds")
+    __slots__ = ("_book", "_cluster", "_dropped", "_in_flight", "_over", "_seconds", "_unanswered")
 
-    def __init__(self, cluster: Cluster, seconds: float, state: Mapping[str, tuple[Holder, ...]]) -> None:
+    def __init__(self, cluster: Cluster, seconds: float, in_flight: Container[str], state: SchedulerState) -> None:
+        """`in_flight` is a live view of the UIDs of the pods whose decisions are being written."""
         self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
-        self._over = dict(state)
-        """By the UID of a pod that takes room, its claims that have released it already, or will not be written."""
+        self._in_flight = in_flight
+        self._over = dict(state.released_claims)
+        """By the UID of a pod that takes room, its claims that have released it already."""
+        self._dropped = set(state.dropped_decisions)
+        """The UIDs of the pods whose last decision was dropped. The watch may yet show its BindRequest."""
+        self._unanswered = dict(state.unanswered_holds)
+        """By pod UID, the ids of the holds of a decision that is still being written."""
 
     def saved(self) -> Mapping[str, object]:
-        """Return the claims of which no allocation is to come."""
-        return {"released_claims": dict(self._over)}
+        """Return what is known of the allocations that are not to come."""
+        return {
+            "released_claims": dict(self._over),
+            "dropped_decisions": tuple(sorted(self._dropped)),
+            "unanswered_holds": dict(self._unanswered),
+        }
 
     def before_change(self, change: ObservedChange) -> None:
         """Hold the devices before the decision gives them up."""
@@ -41,6 +53,7 @@ class UnseenAllocations(LoopPart):
             if change.is_removed or value.is_finished or value.metadata.uid != before.metadata.uid:
                 self._hold(before, change.now)
                 self._over.pop(before.metadata.uid, None)
+                self._dropped.discard(before.metadata.uid)
         elif isinstance(value, BindRequest) and change.is_removed:
             pod = self._cluster.pod(value.pod_key)
             # A plan is a later decision, and goes on.
@@ -57,16 +70,22 @@ class UnseenAllocations(LoopPart):
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Hold nothing for a decision that was not written, or was deleted before the binder could begin."""
-        if isinstance(event, BindRequestWrite) and event.result is WriteResult.DROPPED:
-            holds = [one for one in self._holds() if _pod_uid(one) == event.uid]
-            # Those of an earlier decision stay.
-            last = max((one.until or 0.0 for one in holds), default=None)
-            self._book.end(*(one for one in holds if one.until == last))
-            if (pod := self._cluster.placements.pod_with(event.uid)) is not None:
-                self._over[event.uid] = tuple(_holder(event.uid, one) for one in self._intents_of(pod))
+        if isinstance(event, LeadershipChanged):
+            # Another leader's decisions get no answer here.
+            self._dropped.clear()
+        elif isinstance(event, BindRequestWrite):
+            ids = self._unanswered.pop(event.uid, ())
+            self._dropped.discard(event.uid)
+            if event.result is WriteResult.DROPPED:
+                self._book.end(*filter(None, (self._book.get(hold_key(COOLDOWN, one)) for one in ids)))
+                if (pod := self._cluster.pod(event.pod)) and pod.metadata.uid == event.uid:
+                    self._dropped.add(event.uid)
 
     def _hold(self, pod: Pod, now: float) -> None:
         uid = pod.metadata.uid
+        is_unanswered = uid in self._in_flight
+        if uid in self._dropped and not is_unanswered:
+            return
         for intent in self._intents_of(pod):
             holder = _holder(uid, intent)
             if holder in self._over.get(uid, ()) or not self._is_unseen(pod, intent):
@@ -80,6 +99,9 @@ class UnseenAllocations(LoopPart):
                     allocations={holder: intent.allocation},
                     former_pod=pod.key,
                 )
+                # One of an earlier decision stays, whatever becomes of this one.
+                if is_unanswered and self._book.get(hold.key) is None:
+                    self._unanswered[uid] = (*self._unanswered.get(uid, ()), hold.id)
                 self._book.put(hold)
 
     def _intents_of(self, pod: Pod) -> tuple[Intent, ...]:
@@ -99,9 +121,8 @@ class UnseenAllocations(LoopPart):
         if not self._book.count_of(COOLDOWN):
             return
         holder = holder_of(claim)
-        for hold in self._holds():
-            allocation = hold.allocations.get(holder)
-            if allocation is not None and (is_removed or _shows(claim, allocation, _pod_uid(hold))):
+        for hold in self._book.of_holder(COOLDOWN, holder):
+            if hold.id.startswith(PREFIX) and (is_removed or _shows(claim, hold.allocations[holder], _pod_uid(hold))):
                 self._book.end(hold)
 
     def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
@@ -110,8 +131,10 @@ class UnseenAllocations(LoopPart):
             if pod is not None and any(_shows(claim, one.allocation, uid) for one in self._intents_of(pod)):
                 self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
 
-    def _holds(self) -> list[Hold]:
-        return [one for one in self._book.of_kind(COOLDOWN) if one.id.startswith(PREFIX)]
+
+def bind_holds(book: HoldBook) -> list[Hold]:
+    """Return these holds."""
+    return [one for one in book.of_kind(COOLDOWN) if one.id.startswith(PREFIX)]
 
 
 def _pod_uid(hold: Hold) -> str:

@@ -22,7 +22,7 @@ _Index = TypeVar("_Index", bound=Hashable)
 
 
 class HoldBook:
-    """The holds by key, kind, node and beneficiary. Every change is in the journal."""
+    """The holds by key, kind, node, beneficiary and holder. Every change is in the journal."""
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
@@ -30,6 +30,7 @@ class HoldBook:
         self._by_kind: dict[str, dict[ObjectKey, Hold]] = {}
         self._by_node: dict[str, dict[ObjectKey, Hold]] = {}
         self._by_beneficiary: dict[tuple[str, str, str], dict[ObjectKey, Hold]] = {}
+        self._by_holder: dict[str, dict[ObjectKey, Hold]] = {}
         self._ends: list[tuple[float, ObjectKey]] = []
         """A heap. Entries of holds that have ended or changed are skipped."""
         self._freed = ClusterEvent.NOTHING
@@ -58,6 +59,10 @@ class HoldBook:
     def count_of(self, kind: str) -> int:
         """Return the number of holds of one kind."""
         return len(self._by_kind.get(kind, ()))
+
+    def of_holder(self, kind: str, holder: str) -> list[Hold]:
+        """Return the holds of one kind that have an allocation under this name."""
+        return [one for one in self._by_holder.get(holder, {}).values() if one.kind == kind]
 
     def on(self, node: str) -> list[Hold]:
         """Return the holds on a node, by key."""
@@ -141,6 +146,8 @@ class HoldBook:
                 _list(self._by_kind, one.kind, key, entry)
                 _list(self._by_node, one.node, key, entry)
                 _list(self._by_beneficiary, one.beneficiary, key, entry)
+                for holder in one.allocations:
+                    _list(self._by_holder, holder, key, entry)
         if hold is not None and hold.until is not None:
             self._note_end(hold.until, key)
         for watcher in self.watchers:
