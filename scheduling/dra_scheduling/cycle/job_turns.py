@@ -39,7 +39,6 @@ from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.search_findings import FoundVictims
 from dra_scheduling.cycle.timers import SearchDeadlines
 from dra_scheduling.cycle.turn_search import TurnSearch, current_finding, search_in_full, would_overtake
-from dra_scheduling.cycle.unseen_allocations import bind_holds
 from dra_scheduling.cycle.vanished_slices import VanishedSlices
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.jobs.stand_in_pods import is_stand_in
@@ -362,7 +361,7 @@ class JobTurns:
     def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
         """Whether the job fits once the devices of abandoned binds are free."""
         cluster = self.cluster
-        if not (holds := bind_holds(cluster.holds)):
+        if not (holds := cluster.holds.of_binds()):
             return False
         with cluster.statement() as trial:
             cluster.holds.lift(holds)

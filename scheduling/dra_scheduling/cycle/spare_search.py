@@ -171,6 +171,8 @@ class SpareSearch(LoopPart):
     ) -> Victims | None:
         """Return the victims, and note whether the gang is known to have no way left."""
         cluster, preemption = self._cluster, self._preemption
+        if (ending := cluster.holds.of_binds()) and trial.among_free(budget, ending)[0]:
+            return None
         is_final = isinstance(refused[0], Unschedulable) and not (self._makes_nodes and cluster.inventory.pools)
         with trial.members_leaving():
             refused = trial.refusals_beside_members(budget) or refused

@@ -13,13 +13,9 @@ from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
-from dra_scheduling.model.holds import COOLDOWN, Hold, hold_key
+from dra_scheduling.model.holds import BIND_PREFIX, COOLDOWN, Hold, hold_key
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.claim_book import Intent
-from dra_scheduling.state.hold_book import HoldBook
-
-PREFIX = "bind "
-"""Of the id of these holds. The pod's UID follows it."""
 
 
 class UnseenAllocations(LoopPart):
@@ -93,7 +89,7 @@ class UnseenAllocations(LoopPart):
             if devices := held_by(holder, intent.allocation).everything:
                 hold = Hold(
                     kind=COOLDOWN,
-                    id=f"{PREFIX}{uid} {holder} {devices[0]}",
+                    id=f"{BIND_PREFIX}{uid} {holder} {devices[0]}",
                     node=self._cluster.placements.node_of(pod.key),
                     until=now + self._seconds,
                     allocations={holder: intent.allocation},
@@ -122,7 +118,9 @@ class UnseenAllocations(LoopPart):
             return
         holder = holder_of(claim)
         for hold in self._book.of_holder(COOLDOWN, holder):
-            if hold.id.startswith(PREFIX) and (is_removed or _shows(claim, hold.allocations[holder], _pod_uid(hold))):
+            if hold.id.startswith(BIND_PREFIX) and (
+                is_removed or _shows(claim, hold.allocations[holder], _pod_uid(hold))
+            ):
                 self._book.end(hold)
 
     def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
@@ -132,13 +130,8 @@ class UnseenAllocations(LoopPart):
                 self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
 
 
-def bind_holds(book: HoldBook) -> list[Hold]:
-    """Return these holds."""
-    return [one for one in book.of_kind(COOLDOWN) if one.id.startswith(PREFIX)]
-
-
 def _pod_uid(hold: Hold) -> str:
-    return hold.id.removeprefix(PREFIX).partition(" ")[0]
+    return hold.id.removeprefix(BIND_PREFIX).partition(" ")[0]
 
 
 def _holder(pod_uid: str, intent: Intent) -> Holder:

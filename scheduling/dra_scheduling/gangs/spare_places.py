@@ -35,13 +35,14 @@ class SpareTrial:
         """Whether all members are on their way out, and on nodes where a search can count them as leaving."""
         return not any(is_alive(pod) or pod.spec.node_name not in self._cluster.nodes for pod in self._formers)
 
-    def among_free(self, budget: SearchBudget) -> tuple[list[Hold], list[Refused]]:
-        """Return the holds of places that are free once the members are gone, or else the refusals."""
+    def among_free(self, budget: SearchBudget, without: Iterable[Hold] = ()) -> tuple[list[Hold], list[Refused]]:
+        """Return the holds of places that are free once the members and `without` are gone, or else the refusals."""
         cluster = self._cluster
         if not self._pods or any(cluster.jobs.job_of(pod).key != self.job.key for pod in self._pods):
             # Its owner is gone.
             return [], []
         with cluster.statement() as trial:
+            cluster.holds.lift(without)
             for pod in self._formers:
                 trial.evict(pod, EvictedAs.GONE)
             found = place_job(cluster, trial, self._pods, budget, hints=self._hints)

@@ -12,6 +12,8 @@ from dra_scheduling.model.volume_sources import Volume
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
 RESERVATION = "reservation"
 """The kinds of holds. Each has one part of the loop that makes them."""
+BIND_PREFIX = "bind "
+"""Of the id of a cool-down for an abandoned bind. The pod's UID follows it."""
 CONTROLLER = "controller"
 """The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
 LONGEST_WAIT_SECONDS = 3_600.0

@@ -10,7 +10,7 @@ from typing import TypeVar
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.holds import BIND_PREFIX, COOLDOWN, Hold
 from dra_scheduling.model.ids import ObjectKey
 
 PLACE_FREED = (
@@ -63,6 +63,10 @@ class HoldBook:
     def of_holder(self, kind: str, holder: str) -> list[Hold]:
         """Return the holds of one kind that have an allocation under this name."""
         return [one for one in self._by_holder.get(holder, {}).values() if one.kind == kind]
+
+    def of_binds(self) -> list[Hold]:
+        """Return the cool-downs for abandoned binds."""
+        return [one for one in self.of_kind(COOLDOWN) if one.id.startswith(BIND_PREFIX)]
 
     def on(self, node: str) -> list[Hold]:
         """Return the holds on a node, by key."""

@@ -207,6 +207,16 @@ def test_victims_go_before_the_replacement_exists_and_do_not_get_their_place_bac
     assert (rack.placed, rack.held, rack.victims) == ({"new": "n2"}, [], [])
 
 
+def test_nobody_is_evicted_while_the_spare_is_held_for_an_abandoned_bind():
+    said = world({"x": ON_SPARE, "gone": RIVAL}, "1:a 1:a 1:a 1:a", other=2)
+    rack = Rack(said, settings=replace(SETTINGS, cooldown_seconds=30))
+    rack.drop(Pod, "gone")
+    fails(rack)
+    assert rack.step(20) == []
+    assert rack.step(15) == []
+    assert rack.held == ["n3"]
+
+
 @pytest.mark.parametrize("is_eviction_seen", [True, False])
 def test_a_replacement_that_comes_early_waits_for_the_same_victim(is_eviction_seen, restart):
     rack = Rack(world({"x": ON_SPARE, "y": ON_SPARE | {"runs": "n3"}}, "1:a 1:a 1:a 1:a"), restart)

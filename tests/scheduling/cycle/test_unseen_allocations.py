@@ -2,8 +2,11 @@
 
 import pytest
 
+from dra_builders.values import claim, devices, driver_class, node, pod, request, resource_slice
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_operating.planning import World, said
+from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.bindrequests import BindRequest
@@ -62,9 +65,21 @@ def test_a_gang_that_fits_when_the_hold_ends_evicts_nobody() -> None:
     assert (world.victims, world.placed) == ([], {"m": "a", "n": "a"})
 
 
-def test_a_pod_that_the_held_device_would_not_help_evicts_at_once() -> None:
-    world = world_with(1, {"p": HIGH})
-    world.run()
+def test_a_pod_that_fits_when_the_hold_ends_gets_no_node() -> None:
+    gone, supply = pod("gone", claims={"gpu": "first"}), (node_pool(), instance_type(gpus=1))
+    there = (driver_class(), node("n1"), resource_slice("gpus", devices(1), node="n1"), claim("first", request()))
+    world = World(cooldown_seconds=SECONDS)
+    world.put(*there, *supply, gone)
+    world.answer(world.decide().assignments[0].pod)
+    world.remove(gone)
+
+    world.put(claim("second", request()), pod("next", claims={"gpu": "second"}))
+
+    assert "no new node: node n1 will fit after the cool-down" in said(world.rest())
+
+
+def test_a_gang_for_which_the_held_device_is_not_enough_evicts_at_once() -> None:
+    world = decided()
     abandon(world)
     world.put(*objects({"groups": {"g": {"min": 2}}, "nodes": {"c": {"gpus": 1}}}))
     world.put(*objects({"pods": {"other": {"gpus": 1, "runs": "c"}, **dict.fromkeys("mn", HIGH | {"group": "g"})}}))
@@ -134,9 +149,9 @@ def test_a_dropped_decision_leaves_the_hold_of_an_earlier_one(is_deleted) -> Non
 def test_a_claim_ends_its_hold_without_listing_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
     world = decided()
     abandon(world)
-    (claim,) = (one for one in world.objects if isinstance(one, ResourceClaim) and not one.status.allocation)
+    (its,) = (one for one in world.objects if isinstance(one, ResourceClaim) and not one.status.allocation)
     monkeypatch.delattr(HoldBook, "of_kind")
 
-    world.remove(claim)
+    world.remove(its)
 
     assert not world.cluster.holds
