@@ -49,7 +49,7 @@ async def _still_holds(ports: Ports, cached: ResourceClaim | BindRequest) -> boo
     return any([await _may_have(ports, key, allocation) for key, allocation in _promised(cached, pod)])
 
 
-def _promised(request: BindRequest, pod: Pod) -> list[tuple[ObjectKey | None, AllocationResult | None]]:
+def _promised(request: BindRequest, pod: Pod) -> list[tuple[ObjectKey | None, AllocationResult]]:
     """Return the request's allocations, each with its claim if the pod names it."""
     keys = claim_keys(pod)
     found = [(keys.get(one.name), one.allocation) for one in request.spec.resource_claim_allocations]
