@@ -270,6 +270,7 @@ def test_pods_that_share_a_claim_wait_for_it_together(world: World) -> None:
     assert [world.bound(name) for name in ("first", "second")] == [world.named("n1")] * 2
 
 
+@pytest.mark.controlplane
 def test_a_broken_claim_that_pods_share_is_given_back_by_the_last(world: World) -> None:
     gpu = fabric(world)
     world.gpu_claim("shared", gpu)

@@ -90,6 +90,7 @@ def create_custom(site: World, api_version: str, kind: str, **body: Json) -> Jso
     return site.mirror.until(created, f"{kind} to be served")
 
 
+@pytest.mark.controlplane
 def test_without_the_role_only_gangs_wait(site: World, grouper: RunningOperator) -> None:
     grouper.kill()
     site.node("n")

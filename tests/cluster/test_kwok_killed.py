@@ -65,7 +65,9 @@ def test_a_change_of_a_pool_is_finished_by_the_next_one(
 
 
 @pytest.mark.parametrize("moment", ["before", "after"])
-@pytest.mark.parametrize("write", REMOVAL)
+@pytest.mark.parametrize(
+    "write", [pytest.param(one, marks=[pytest.mark.controlplane] * (one == "withdraw")) for one in REMOVAL]
+)
 def test_a_removal_is_finished_by_the_next_one(
     kwok: Kwok, proxy: Proxy, provider: RunningOperator, write: str, moment: str
 ) -> None:

@@ -50,6 +50,7 @@ def test_the_server_accepts_the_overlay(api: ApiClient) -> None:
     assert [one.get("value") for one in made] == [None, 50, 75, 100, 125]
 
 
+@pytest.mark.controlplane
 def test_status_metrics_and_usage_follow_the_pods(world: World, scheduler: RunningOperator) -> None:
     top, team = world.named("top"), world.named("team")
 

@@ -2,7 +2,7 @@
 
 from dra_cases.faulty_worlds import XID, rule_for
 from dra_cases.restarted_worlds import MEMBER, RestartedWorld
-from dra_operator.metrics import REGISTRY
+from dra_operator.metrics import FAULTY_PODS, REGISTRY
 from dra_operator.roles.scheduler.fault_sampler import FaultSampler
 from dra_operator.roles.scheduler.group_sampler import GroupSampler
 from dra_scheduling.cycle.group_reports import kubernetes_conditions, pod_group_status
@@ -23,6 +23,8 @@ def figures():
 
 
 def test_lone_pods_are_counted_and_the_leader_records_one_event_on_each():
+    # A sampler counts up and down from what earlier tests of this process have left.
+    FAULTY_PODS.clear()
     world = RestartedWorld({"nodes": {"n": {"gpus": 4}}, "pods": {"p": {"gpus": 1, "runs": {"n": 3}}}}, SETTINGS)
     events = []
     sampler = FaultSampler(world.scheduler.cluster, events.append)

@@ -1,4 +1,7 @@
-"""Puts the cluster on the virtual clock together, with the test's client, mirror and clock."""
+"""The cluster on the virtual clock: the server in memory, and replicas in this process.
+
+Time passes only while the test waits or makes a request.
+"""
 
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, nullcontext
