@@ -8,7 +8,7 @@ import pytest
 from dra_builders import manifests
 from dra_cases.command import dra
 from dra_cluster.operators import Operators, run_all
-from dra_cluster.world import World
+from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, path_of
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.server import ControlPlane
@@ -38,10 +38,12 @@ def test_shards_share_a_device_and_hand_over_a_node(
     rights_of_shards: None, replicas: Operators, ground: World, control_plane: ControlPlane
 ) -> None:
     api = ground.api
+    # Shards are two schedulers: both claims may be written, and the younger is undone before its Binding.
+    ground.is_contested = True
     nodes = {name: ground.node(name, labels={SHARD_LABEL: name}, resources={"cpu": "4"}) for name in "ab"}
-    pool, devices = manifests.pool("fabric"), manifests.numbered(1)
+    pool, published = manifests.pool("fabric"), manifests.numbered(1)
     ground.create(
-        manifests.resource_slice(ground.namespace, driver=ground.driver, pool=pool, devices=devices, allNodes=True)
+        manifests.resource_slice(ground.namespace, driver=ground.driver, pool=pool, devices=published, allNodes=True)
     )
     template = ground.gpu_template(ground.gpu_class())
     shards = {
@@ -55,7 +57,8 @@ def test_shards_share_a_device_and_hand_over_a_node(
         add_pod(ground, f"full-{name}", name, cpu=3)
     assert [ground.bound(f"full-{name}") for name in "ab"] == [nodes["a"], nodes["b"]]
     winner = wait_until(lambda: next((one for one in "ab" if ground.node_of(f"device-{one}")), ""), "the device's pod")
-    ground.pending(f"device-{'b' if winner == 'a' else 'a'}", "0/1 nodes")
+    loser = "b" if winner == "a" else "a"
+    ground.pending(f"device-{loser}", "0/1 nodes")
     assert shards["b"].metric('dra_scheduler_watch_events_total{novelty="dropped",resource="pods"}') > 0
 
     add_pod(ground, "large", "b", cpu=2)
@@ -68,5 +71,7 @@ def test_shards_share_a_device_and_hand_over_a_node(
         assert part in said
     api.delete("v1/pods", "full-a", namespace=ground.namespace)
     assert ground.bound("large") == nodes["a"]
+    assert [name for name in ground.bound_pods() if name.startswith("device-")] == [f"device-{winner}"]
+    ground.mirror.until(lambda: devices(ground.claim_of(f"device-{loser}")) == [], "the loser's claim to be empty")
     for one in shards.values():
         one.terminate()
