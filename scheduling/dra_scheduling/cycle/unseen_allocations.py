@@ -13,7 +13,7 @@ from dra_scheduling.cycle.scheduler_state import SchedulerState
 from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
 from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
-from dra_scheduling.model.holds import BIND_PREFIX, COOLDOWN, Hold, hold_key
+from dra_scheduling.model.holds import COOLDOWN, Hold, bind_hold_id, hold_key
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.claim_book import Intent
 
@@ -89,7 +89,7 @@ class UnseenAllocations(LoopPart):
             if devices := held_by(holder, intent.allocation).everything:
                 hold = Hold(
                     kind=COOLDOWN,
-                    id=f"{BIND_PREFIX}{uid} {holder} {devices[0]}",
+                    id=bind_hold_id(uid, holder, devices[0]),
                     node=self._cluster.placements.node_of(pod.key),
                     until=now + self._seconds,
                     allocations={holder: intent.allocation},
@@ -118,9 +118,7 @@ class UnseenAllocations(LoopPart):
             return
         holder = holder_of(claim)
         for hold in self._book.of_holder(COOLDOWN, holder):
-            if hold.id.startswith(BIND_PREFIX) and (
-                is_removed or _shows(claim, hold.allocations[holder], _pod_uid(hold))
-            ):
+            if (uid := hold.abandoned_bind) and (is_removed or _shows(claim, hold.allocations[holder], uid)):
                 self._book.end(hold)
 
     def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
@@ -128,10 +126,6 @@ class UnseenAllocations(LoopPart):
             pod = self._cluster.placements.pod_with(uid)
             if pod is not None and any(_shows(claim, one.allocation, uid) for one in self._intents_of(pod)):
                 self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
-
-
-def _pod_uid(hold: Hold) -> str:
-    return hold.id.removeprefix(BIND_PREFIX).partition(" ")[0]
 
 
 def _holder(pod_uid: str, intent: Intent) -> Holder:

@@ -5,15 +5,14 @@ from typing import NamedTuple
 
 from dra_scheduling.model.base import ObjectMeta, Value
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod
 from dra_scheduling.model.volume_sources import Volume
 
 COOLDOWN, GANG_NODE, LEADER, MOVE, REPLACEMENT = "cooldown", "gang-node", "leader", "move", "replacement"
 RESERVATION = "reservation"
 """The kinds of holds. Each has one part of the loop that makes them."""
-BIND_PREFIX = "bind "
-"""Of the id of a cool-down for an abandoned bind. The pod's UID follows it."""
+_BIND = "bind "
 CONTROLLER = "controller"
 """The kind of a beneficiary that is the next pod of a controller. Its name is the controller's UID."""
 LONGEST_WAIT_SECONDS = 3_600.0
@@ -115,6 +114,11 @@ class Hold(Value, frozen=True, kw_only=True):
         """Its name among the pods, for rules and charges. No real name has a space."""
         return hold_key(self.kind, self.id, self.beneficiary.namespace)
 
+    @property
+    def abandoned_bind(self) -> str:
+        """The UID of the pod, if this is the cool-down of a bind that was given up."""
+        return self.id.split(" ")[1] if self.kind == COOLDOWN and self.id.startswith(_BIND) else ""
+
     def charge_beside(self, takes_room: Callable[[str], bool]) -> HoldCharge | None:
         """Return what it is charged, given which pods take room. A moved pod pays itself as long as it is there."""
         return None if self.kind == MOVE and takes_room(self.id) else self.charge
@@ -128,6 +132,11 @@ class Hold(Value, frozen=True, kw_only=True):
 def hold_key(kind: str, id_: str, namespace: str = "") -> ObjectKey:
     """Return the key of a hold, given the namespace of its beneficiary."""
     return ObjectKey(namespace, f"{kind} {id_}")
+
+
+def bind_hold_id(pod_uid: str, holder: str, device: DeviceID) -> str:
+    """Return the id of the cool-down of an abandoned bind. No field says that, so older releases keep it too."""
+    return f"{_BIND}{pod_uid} {holder} {device}"
 
 
 class HoldSetSpec(Value, frozen=True):

@@ -10,7 +10,7 @@ from typing import TypeVar
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.model.holds import BIND_PREFIX, COOLDOWN, Hold
+from dra_scheduling.model.holds import COOLDOWN, Hold
 from dra_scheduling.model.ids import ObjectKey
 
 PLACE_FREED = (
@@ -66,7 +66,7 @@ class HoldBook:
 
     def of_binds(self) -> list[Hold]:
         """Return the cool-downs for abandoned binds."""
-        return [one for one in self.of_kind(COOLDOWN) if one.id.startswith(BIND_PREFIX)]
+        return [one for one in self.of_kind(COOLDOWN) if one.abandoned_bind]
 
     def on(self, node: str) -> list[Hold]:
         """Return the holds on a node, by key."""
