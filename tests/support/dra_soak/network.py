@@ -287,8 +287,8 @@ class OpenWatch:
         self._has_news = self._is_frozen = False
         self.on_silence: Callable[[], None] | None = None
         """Called when the process may hear nothing for longer than the watch lasts."""
-        self.last_heard = link.process.time()
-        """When the process last read something, by its clock."""
+        self.began = link.process.time()
+        """By the clock of the process."""
         self._open = link.network.watches[source.kind.name]
         self._open[self] = None
         self._end = self._world.call_later(seconds, self._time_out)
@@ -325,7 +325,6 @@ class OpenWatch:
                 self._waiter = self._link.process.create_future()
                 await self._waiter
                 continue
-            self.last_heard = self._link.process.time()
             pieces: list[bytes] = []
             while self._arrived and isinstance(first := self._arrived[0], bytes):
                 pieces.append(first)
@@ -371,7 +370,7 @@ class OpenWatch:
             # Most watches are quiet. The next one would be the same, so this one stands for it.
             link.process.context.run(self._renewed)
             self._end = self._world.call_later(self._seconds, self._time_out)
-            self._lag, self.last_heard = 0.0, link.process.time()
+            self._lag, self.began = 0.0, link.process.time()
             if fault := link.fault(WATCH_FAULTS):
                 self._send_events([], fault)
 

@@ -102,7 +102,7 @@ class Reflector:
         return True
 
     def _break_off_if_silent(self, body: OpenWatch) -> None:
-        loop, end = self._link.process, body.last_heard + SILENT_SECONDS
+        loop, end = self._link.process, body.began + SILENT_SECONDS
         if self._silence is not None:
             self._silence.cancel()
         if loop.time() >= end:
