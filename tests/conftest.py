@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 import structlog
-from hypothesis import HealthCheck, settings
+from hypothesis import HealthCheck, given, settings, strategies
 
 from dra_cases import sampling
 from dra_cluster.namespaces import own_namespace
@@ -83,6 +83,8 @@ def half_of(item: pytest.Item) -> str:
 
 def pytest_collection_finish() -> None:
     """Tests and their cases stay to the end, so the garbage collector need not look at them again."""
+    # Hypothesis' first test looks for who refers to its random generator, and would not find a frozen object.
+    given(strategies.none())(lambda _: None)()
     gc.freeze()
 
 

@@ -38,6 +38,7 @@ YAML_WORDS: dict[str, str] = {
     "did not find expected <document start>": "expected the end of the document, or `---` before the next one",
     "found unknown escape character": "expected `\\\\` for a backslash in double quotes",
     "control characters are not allowed": "expected no control characters",
+    "exceeded maximum nesting depth": TOO_DEEP,
 }
 JSON_WORDS: dict[str, str] = {
     "Expecting value": "expected a value",

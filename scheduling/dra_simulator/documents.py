@@ -8,7 +8,7 @@ from yaml.nodes import ScalarNode
 from yaml.resolver import Resolver
 
 from dra_deprecated.old_places import keep_old_names
-from dra_simulator.broken_text import BrokenTextError, Warn, broken_at, in_our_words
+from dra_simulator.broken_text import TOO_DEEP, BrokenTextError, Warn, broken_at, in_our_words
 from dra_simulator.json_documents import json_documents
 from dra_simulator.yaml_documents import yaml_documents
 from dra_simulator.yaml_scalars import TAG, Scalar, plain_value
@@ -56,7 +56,10 @@ def _json_or_flow_style(text: str) -> list[tuple[object, list[tuple[str, str]]]]
     except json.JSONDecodeError as error:
         try:
             return all_of(yaml_documents(text, plain_value, warn))
-        except BrokenTextError:
+        except BrokenTextError as as_yaml:
+            if as_yaml.message == TOO_DEEP:
+                # How deep the JSON parser gets before it says so too depends on the version of Python.
+                raise BrokenTextError("text", TOO_DEEP) from error
             # What is neither is most likely meant as JSON.
             raise broken_at(text, error.lineno, error.colno, in_our_words(error.msg, "JSON")) from error
 

@@ -96,6 +96,7 @@ def test_aliases_and_merge_keys_work() -> None:
         ("a: !!binary x", "line 1, column 4", "base64"),
         ("a: 1\n\x00", "line 2", "control characters"),
         ("[" * 50_000, "text", "less deep nesting"),
+        ("[" * 300, "text", "less deep nesting"),
         ("- " * 50_000 + "x", "line 1", "nesting"),
         ('{"a": ' + "9" * 5_000 + "}", "text", "5000 digits"),
         ('a: "\\ud800"', "line 1, column 7", "invalid Unicode character escape code"),

@@ -110,13 +110,21 @@ def test_500_pods_take_no_more_than_they_did_and_twice_as_much_as_250(
     assert whole.search_steps <= 2.2 * half.search_steps
 
 
+def live_objects() -> list[object]:
+    """Also those that the garbage collector does not track, since they can be part of no cycle."""
+    found = level = gc.get_objects()
+    while level := [*{id(one): one for one in gc.get_referents(*level) if not gc.is_tracked(one)}.values()]:
+        found += level
+    return found
+
+
 def test_a_plan_does_not_keep_the_devices_of_types_that_it_has_ruled_out() -> None:
     play = Play()
     types = {"small": {"devices": [{"driver": "a", "name": "only-in-small"}]}, "large": {"devices": {"a": 2}}}
     play.add({"pools": {"default": {}}, "types": types, "pods": {"p": {"count": 2, "wants": ["r"]}}})
 
     def is_kept() -> bool:
-        served = (one for one in gc.get_objects() if type(one) is ClaimServed)
+        served = (one for one in live_objects() if type(one) is ClaimServed)
         return any(use.device.device == "only-in-small" for one in served for use in one.uses)
 
     assert [is_kept() for _ in plan_in_steps(play.cluster, play.cluster.pending())] == [True, False]
