@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_kube.errors import MissingError
+from dra_operating.loop import on_virtual_clock
 from dra_operating.machines import NODE_CLAIMS, NODES, TERMINATION, TYPES, Machines
 from dra_operating.provider_rigs import node_of
 from dra_operator.provider_program import run_provider
@@ -108,6 +109,7 @@ def is_released(world):
     ],
     ids=["capacity", "own reason", "words that the server would refuse"],
 )
+@on_virtual_clock
 async def test_a_failed_launch_is_shown_and_left_for_the_back_off(world, cloud, error, expected):
     cloud.errors = [error]
     async with world.role():
@@ -126,6 +128,7 @@ async def test_a_failed_launch_is_shown_and_left_for_the_back_off(world, cloud, 
     ],
     ids=["typed", "any other"],
 )
+@on_virtual_clock
 async def test_a_passing_failure_is_shown_and_tried_again(world, cloud, error, expected):
     cloud.errors = [error] * 100
     async with world.role():
@@ -135,6 +138,7 @@ async def test_a_passing_failure_is_shown_and_tried_again(world, cloud, error, e
         await world.until(lambda: is_launched(world))
 
 
+@on_virtual_clock
 async def test_a_removal_that_fails_keeps_the_node_claim_and_is_tried_again(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -147,6 +151,7 @@ async def test_a_removal_that_fails_keeps_the_node_claim_and_is_tried_again(worl
 
 
 @pytest.mark.parametrize(("seconds", "expected"), [(0.01, ("Unknown", "NoHost", "all are busy")), (3600, ("",))])
+@on_virtual_clock
 async def test_why_a_launch_is_pending_is_shown_once_it_has_lasted(world, cloud, monkeypatch, seconds, expected):
     monkeypatch.setattr(machine_steps, "PENDING_SECONDS", seconds)
     cloud.is_instant = False
@@ -161,6 +166,7 @@ async def test_why_a_launch_is_pending_is_shown_once_it_has_lasted(world, cloud,
     assert cloud.calls == ["create"] * 3
 
 
+@on_virtual_clock
 async def test_an_ordinary_wait_does_not_replace_another_soon_but_a_failure_does(world, cloud, monkeypatch):
     monkeypatch.setattr(machine_steps, "PENDING_SECONDS", 0)
     cloud.is_instant = False
@@ -178,6 +184,7 @@ async def test_an_ordinary_wait_does_not_replace_another_soon_but_a_failure_does
         await world.until(lambda: "NoHost" in said(world))
 
 
+@on_virtual_clock
 async def test_lists_lead_to_no_question_about_a_machine_that_is_slow_to_come_and_to_go(world, cloud):
     lists = []
 
@@ -204,6 +211,7 @@ async def test_lists_lead_to_no_question_about_a_machine_that_is_slow_to_come_an
         await world.until(lambda: is_released(world))
 
 
+@on_virtual_clock
 async def test_drift_is_shown_for_as_long_as_it_lasts(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -215,6 +223,7 @@ async def test_drift_is_shown_for_as_long_as_it_lasts(world, cloud):
         await world.until(lambda: said(world, "MachineDrifted") == ("",))
 
 
+@on_virtual_clock
 async def test_a_missing_machine_is_given_up_only_when_its_node_is_not_ready(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -228,6 +237,7 @@ async def test_a_missing_machine_is_given_up_only_when_its_node_is_not_ready(wor
 
 
 @pytest.mark.parametrize(("is_launched_first", "is_gone"), [(False, False), (True, False), (True, True)])
+@on_virtual_clock
 async def test_a_machine_that_ends_before_it_has_a_node_is_a_failed_launch(world, cloud, is_launched_first, is_gone):
     cloud.is_instant = is_launched_first
     async with world.role():
@@ -240,6 +250,7 @@ async def test_a_machine_that_ends_before_it_has_a_node_is_a_failed_launch(world
     assert (said(world)[:2], is_deleted(world)) == (("False", "MachineDeleted"), False)
 
 
+@on_virtual_clock
 async def test_a_machine_stays_whose_node_has_not_been_seen(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -251,6 +262,7 @@ async def test_a_machine_stays_whose_node_has_not_been_seen(world, cloud):
     assert cloud.calls == ["create"]
 
 
+@on_virtual_clock
 async def test_the_node_of_a_launch_that_was_never_written_down_is_removed(world, cloud):
     cloud.is_instant = False
     async with world.role():
@@ -265,6 +277,7 @@ async def test_the_node_of_a_launch_that_was_never_written_down_is_removed(world
 
 
 @pytest.mark.parametrize("is_drained", [False, True])
+@on_virtual_clock
 async def test_a_host_that_has_joined_again_for_somebody_else_keeps_its_node(world, cloud, is_drained):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -277,6 +290,7 @@ async def test_a_host_that_has_joined_again_for_somebody_else_keeps_its_node(wor
     assert (world.server.names(NODES), world.get(CLAIM)["status"]["providerID"]) == (["n"], "")
 
 
+@on_virtual_clock
 async def test_a_registered_node_is_removed_whose_machine_went_while_nobody_ran(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -291,6 +305,7 @@ async def test_a_registered_node_is_removed_whose_machine_went_while_nobody_ran(
     assert not world.get(NODE)
 
 
+@on_virtual_clock
 async def test_the_node_that_follows_an_orphan_on_its_host_stays(world, cloud):
     async def delete_and_join_again(machine, **_):
         del cloud.machines[machine.name]
@@ -306,6 +321,7 @@ async def test_the_node_that_follows_an_orphan_on_its_host_stays(world, cloud):
     assert world.get(NODE)
 
 
+@on_virtual_clock
 async def test_the_provider_is_told_that_nobody_has_drained_the_node(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -317,6 +333,7 @@ async def test_the_provider_is_told_that_nobody_has_drained_the_node(world, clou
     assert (cloud.calls, world.get(NODE)) == (["create", "delete"], {})
 
 
+@on_virtual_clock
 async def test_an_orphan_is_not_drained_and_the_next_node_of_its_host_stays(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -328,6 +345,7 @@ async def test_an_orphan_is_not_drained_and_the_next_node_of_its_host_stays(worl
     assert (cloud.calls, world.server.names(NODES)) == (["create", "delete"], ["n"])
 
 
+@on_virtual_clock
 async def test_no_machine_is_an_orphan_to_a_server_without_node_claims(world, cloud):
     cloud.machines["old"] = ProviderMachine(name="old", claim_uid="gone")
     world.server.before = lambda _, path: MissingError("get", 404) if path.endswith("/old") else None
@@ -337,6 +355,7 @@ async def test_no_machine_is_an_orphan_to_a_server_without_node_claims(world, cl
     assert "old" in cloud.machines
 
 
+@on_virtual_clock
 async def test_a_node_claim_from_a_backup_keeps_its_machine(world, cloud):
     async with world.role():
         await world.until(lambda: is_launched(world))
@@ -348,6 +367,7 @@ async def test_a_node_claim_from_a_backup_keeps_its_machine(world, cloud):
 
 
 @pytest.mark.parametrize("is_made", [True, False])
+@on_virtual_clock
 async def test_another_offering_is_chosen_only_while_there_is_no_machine(world, cloud, is_made):
     cloud.is_instant, cloud.errors = False, [] if is_made else [ProviderError("later")] * 100
     async with world.role():
@@ -360,6 +380,7 @@ async def test_another_offering_is_chosen_only_while_there_is_no_machine(world, 
     assert (said(world)[1], zone) == (("OfferingNotFound", "a") if is_made else ("Launched", "b"))
 
 
+@on_virtual_clock
 async def test_node_claims_that_come_together_share_a_reservation(world):
     offerings = [{"zone": "a", "price": 0, "capacity": 2}, {"zone": "b", "price": 1}]
     world.instance_type(provider="paper", offerings=offerings)
@@ -395,6 +416,7 @@ class Together:
     ],
     ids=["no name", "a pattern", "a label", "the cheapest one's does not run"],
 )
+@on_virtual_clock
 async def test_a_node_claim_gets_one_machine_of_one_provider(world, monkeypatch, cheapest, running, expected):
     monkeypatch.setattr(offering_choice, "YIELD_SECONDS", 3600 if len(running) > 1 else 0.01)
     clouds = [Cloud(name) for name in running]
@@ -409,6 +431,7 @@ async def test_a_node_claim_gets_one_machine_of_one_provider(world, monkeypatch,
     assert {one.name: one.calls for one in clouds if one.calls} == {expected: ["create", "delete drained"]}
 
 
+@on_virtual_clock
 async def test_a_node_claim_says_which_provider_it_waits_for(world, monkeypatch):
     monkeypatch.setattr(offering_choice, "YIELD_SECONDS", 0.01)
     world.instance_type()
@@ -420,6 +443,7 @@ async def test_a_node_claim_says_which_provider_it_waits_for(world, monkeypatch)
 
 
 @pytest.mark.parametrize(("provider_id", "is_kwoks"), [("kwok://n", True), ("", True), ("aws:///i-1", False)])
+@on_virtual_clock
 async def test_a_node_claim_of_an_earlier_release_is_kwoks_unless_its_machine_is_anothers(provider_id, is_kwoks):
     world = Machines()
     world.claim()
@@ -432,6 +456,7 @@ async def test_a_node_claim_of_an_earlier_release_is_kwoks_unless_its_machine_is
     assert is_released(world) == is_kwoks
 
 
+@on_virtual_clock
 async def test_a_watch_that_fails_is_begun_again(world, cloud):
     watch, begun = cloud.watch, asyncio.Event()
 

@@ -15,6 +15,8 @@ from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, TypeVar
 
+from dra_operator.host import HOST, OperatorHost
+
 EPOCH = 1_767_225_600.0
 """The time of day at second 0: 2026-01-01T00:00:00Z."""
 MOST_AT_ONCE = 1_000_000
@@ -151,9 +153,13 @@ class VirtualLoop(_Loop):
 
     def run(self, job: Coroutine[Any, Any, Result]) -> Result:
         """Return what the job returns. Whatever else still runs then is cancelled, in every process."""
+        # Parts of the operator that the job starts itself measure their pauses by this clock too.
+        host, context = OperatorHost(), copy_context()
+        host.monotonic = self.time
+        context.run(HOST.set, host)
         try:
             with self._turning():
-                task = self.create_task(job)
+                task = self.create_task(job, context=context)
                 self._run_until(task)
                 return task.result()
         finally:

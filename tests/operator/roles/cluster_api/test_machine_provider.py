@@ -20,6 +20,7 @@ from dra_operating.cluster_api_rig import (
     SETTINGS,
     ClusterApiRig,
 )
+from dra_operating.loop import on_virtual_clock
 from dra_operating.machines import NODE_CLAIMS, NODES, TERMINATION
 from dra_operator.api.cluster_api_kinds import ClonedKind
 from dra_operator.providers import ProviderMachine
@@ -72,6 +73,7 @@ async def leave_clones(rig):
     assert [rig.management.names(part) for part in PARTS] == [[], ["n"], ["n"]]
 
 
+@on_virtual_clock
 async def test_clones_come_first_and_the_machine_is_no_member_of_its_pattern(rig):
     async with rig.world.role():
         await launch(rig)
@@ -101,6 +103,7 @@ async def test_clones_come_first_and_the_machine_is_no_member_of_its_pattern(rig
     ]
 
 
+@on_virtual_clock
 async def test_a_pattern_with_ready_bootstrap_data_has_one_clone(rig):
     rig.management.edit(*in_pattern(bootstrap={"configRef": None, "dataSecretName": "data"}))
     async with rig.world.role():
@@ -112,6 +115,7 @@ async def test_a_pattern_with_ready_bootstrap_data_has_one_clone(rig):
 
 
 @pytest.mark.parametrize(("own", "expected"), [("", "east-1"), ("1", "1"), ("east-1", "east-1"), ("east-2", "east-1")])
+@on_virtual_clock
 async def test_the_failure_domain_is_the_zone_unless_the_pattern_has_another_word_for_it(rig, own, expected):
     rig.offer(*({"zone": zone, "machineDeployment": "big"} for zone in ("east-1", "east-2")))
     rig.management.edit(*in_pattern(failureDomain=own))
@@ -121,6 +125,7 @@ async def test_the_failure_domain_is_the_zone_unless_the_pattern_has_another_wor
     assert rig.management.objects[MACHINE]["spec"]["failureDomain"] == expected
 
 
+@on_virtual_clock
 async def test_a_cluster_without_a_control_plane_needs_the_second_hook_and_both_are_released(rig):
     rig.management.edit(CLUSTER, {"spec": {"controlPlaneRef": None}})
     async with rig.world.role():
@@ -131,6 +136,7 @@ async def test_a_cluster_without_a_control_plane_needs_the_second_hook_and_both_
     assert rig.machines() == []
 
 
+@on_virtual_clock
 async def test_cluster_api_drains_an_orphan_but_not_what_we_have_drained(rig):
     async with rig.world.role():
         await launch(rig)
@@ -142,6 +148,7 @@ async def test_cluster_api_drains_an_orphan_but_not_what_we_have_drained(rig):
     assert rig.management.drained == ["n"]
 
 
+@on_virtual_clock
 async def test_the_whole_life_of_a_hundred_machines_costs_at_most_ten_requests_each(rig):
     names = [f"n{number}" for number in range(100)]
     async with rig.world.role():
@@ -174,6 +181,7 @@ UNUSABLE = {
 
 
 @pytest.mark.parametrize("message", UNUSABLE)
+@on_virtual_clock
 async def test_an_unusable_pattern_fails_the_launch_and_is_no_drift(rig, message):
     path, change = UNUSABLE[message]
     async with rig.world.role():
@@ -187,6 +195,7 @@ async def test_an_unusable_pattern_fails_the_launch_and_is_no_drift(rig, message
     assert (rig.machines(), said(rig, "MachineDrifted", "old")) == (["old"], ("",))
 
 
+@on_virtual_clock
 async def test_a_pattern_that_the_watch_has_not_shown_yet_is_asked_for(rig):
     paths = (PATTERN, f"{SERVER_TEMPLATES}/big")
     kept = {path: rig.management.objects[path] for path in paths}
@@ -199,6 +208,7 @@ async def test_a_pattern_that_the_watch_has_not_shown_yet_is_asked_for(rig):
         await launch(rig)
 
 
+@on_virtual_clock
 async def test_a_refused_write_fails_the_launch_and_its_clones_are_removed(rig):
     refusal = ApiError("create machines", 422, reason="Invalid", message="spec.taints: Forbidden")
     rig.management.before = lambda method, path: refusal if (method, path) == ("POST", MACHINES) else None
@@ -229,6 +239,7 @@ def conditions(**reasons):
         ({"conditions": [{"type": "Paused", "status": "True"}]}, "Paused", "is paused"),
     ],
 )
+@on_virtual_clock
 async def test_a_pending_machine_has_its_providers_own_reason(rig, status, reason, message):
     rig.management.is_working = False
     async with rig.world.role():
@@ -242,6 +253,7 @@ async def test_a_pending_machine_has_its_providers_own_reason(rig, status, reaso
     assert message in machine.message
 
 
+@on_virtual_clock
 async def test_a_machine_that_its_provider_has_given_up_fails_at_once(rig):
     rig.management.is_working = False
     failure = {"failureReason": "CreateError", "failureMessage": "no such image"}
@@ -257,6 +269,7 @@ async def test_a_machine_that_its_provider_has_given_up_fails_at_once(rig):
 
 
 @pytest.mark.parametrize("broken", [CLUSTER, SERVERS, f"{CRDS}/kubeadmconfigtemplates.{BOOTSTRAP}", SERVER_TEMPLATES])
+@on_virtual_clock
 async def test_what_cannot_be_read_is_named_and_the_launch_waits_for_it(rig, broken):
     refusal = ApiError("read it", 403, reason="Forbidden")
     rig.management.before = lambda _, path: refusal if path.partition("?")[0] == broken else None
@@ -282,6 +295,7 @@ DRIFT = {
 
 
 @pytest.mark.parametrize("message", DRIFT)
+@on_virtual_clock
 async def test_a_changed_pattern_is_drift_until_the_change_is_taken_back(rig, message):
     (path, change), server = DRIFT[message], rig.management
     before = server.objects[path]
@@ -301,6 +315,7 @@ async def test_a_changed_pattern_is_drift_until_the_change_is_taken_back(rig, me
         await rig.world.until(lambda: said(rig, "MachineDrifted") == ("",))
 
 
+@on_virtual_clock
 async def test_an_offering_that_names_another_pattern_is_drift(rig):
     rig.management.put(f"{PATTERN}ger", {**rig.management.objects[PATTERN], "metadata": {"name": "bigger"}})
     async with rig.world.role():
@@ -319,6 +334,7 @@ async def test_an_offering_that_names_another_pattern_is_drift(rig):
     ],
     ids=["time-outs", "labels", "a later rollout", "labels of a template"],
 )
+@on_virtual_clock
 async def test_what_needs_no_new_machine_is_no_drift(rig, path, change):
     async with rig.world.role():
         await launch(rig)
@@ -330,6 +346,7 @@ async def test_what_needs_no_new_machine_is_no_drift(rig, path, change):
     assert said(rig, "MachineDrifted") == ("",)
 
 
+@on_virtual_clock
 async def test_a_template_that_is_converted_to_a_new_version_is_no_drift(rig):
     async with rig.world.role():
         await launch(rig)
@@ -346,6 +363,7 @@ async def test_a_template_that_is_converted_to_a_new_version_is_no_drift(rig):
     assert said(rig, "MachineDrifted") == ("",)
 
 
+@on_virtual_clock
 async def test_clones_of_a_pattern_that_has_changed_since_are_made_again(rig):
     await leave_clones(rig)
     rig.management.edit(f"{SERVER_TEMPLATES}/big", {"spec": {"template": {"spec": {"size": "huge"}}}})
@@ -355,6 +373,7 @@ async def test_clones_of_a_pattern_that_has_changed_since_are_made_again(rig):
     assert (rig.management.objects[f"{SERVERS}/n"]["spec"], said(rig, "MachineDrifted")) == ({"size": "huge"}, ("",))
 
 
+@on_virtual_clock
 async def test_clones_are_found_when_node_claim_and_pattern_are_gone(rig):
     await leave_clones(rig)
     force_away(rig)
@@ -365,6 +384,7 @@ async def test_clones_are_found_when_node_claim_and_pattern_are_gone(rig):
 
 @pytest.mark.parametrize("is_seen", [True, False], ids=["seen", "not seen yet"])
 @pytest.mark.parametrize("part", PARTS, ids=lambda path: path.rpartition("/")[2])
+@on_virtual_clock
 async def test_one_object_of_a_stranger_under_the_name_is_never_touched(rig, part, is_seen):
     rig.management.is_working = False
     rig.management.mute("" if is_seen else part)
@@ -383,6 +403,7 @@ async def test_one_object_of_a_stranger_under_the_name_is_never_touched(rig, par
 
 
 @pytest.mark.parametrize("is_seen", [True, False], ids=["seen", "not seen yet"])
+@on_virtual_clock
 async def test_clones_stay_that_a_strangers_machine_has_taken_over(rig, is_seen):
     await leave_clones(rig)
     claim_uid = rig.world.get(CLAIM)["metadata"]["uid"]
@@ -403,6 +424,7 @@ async def test_clones_stay_that_a_strangers_machine_has_taken_over(rig, is_seen)
     assert [rig.management.names(part) for part in PARTS] == [["n"]] * 3
 
 
+@on_virtual_clock
 async def test_a_machine_that_clusterctl_moves_keeps_its_node(rig):
     async with rig.world.role():
         await launch(rig)
@@ -417,6 +439,7 @@ async def test_a_machine_that_clusterctl_moves_keeps_its_node(rig):
     assert "deletionTimestamp" not in rig.world.get(CLAIM)["metadata"]
 
 
+@on_virtual_clock
 async def test_the_machines_of_others_cost_no_request(rig):
     async with rig.world.role():
         await launch(rig)

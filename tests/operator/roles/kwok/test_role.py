@@ -8,6 +8,7 @@ import pytest
 
 from dra_apiserver.client import Disturbance, nth_write, writes_to
 from dra_kube.errors import ApiError, ConflictError, UnclearError
+from dra_operating.loop import on_virtual_clock
 from dra_operating.machines import (
     LEASES,
     NODE_CLAIMS,
@@ -51,6 +52,7 @@ def what_is_left(machines: Machines) -> list[str]:
     return [path for path in machines.server.objects if path.startswith((NODES, SLICES, LEASES))]
 
 
+@on_virtual_clock
 async def test_a_node_claim_gets_a_machine_and_says_so() -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -65,6 +67,7 @@ async def test_a_node_claim_gets_a_machine_and_says_so() -> None:
     assert machines.slices() == [("n-gpu.example.com-0", 1, 2, 128), ("n-gpu.example.com-1", 1, 2, 2)]
 
 
+@on_virtual_clock
 async def test_labels_come_before_the_launch_and_the_launch_before_the_node() -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -85,6 +88,7 @@ async def test_labels_come_before_the_launch_and_the_launch_before_the_node() ->
 @pytest.mark.parametrize(
     "error", [UnclearError("write", 500), ConflictError("write", 409), ApiError("write", 422)], ids=lambda one: one.code
 )
+@on_virtual_clock
 async def test_a_write_that_is_refused_is_made_again(error: ApiError, number: int) -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -97,6 +101,7 @@ async def test_a_write_that_is_refused_is_made_again(error: ApiError, number: in
 
 
 @pytest.mark.parametrize("number", range(5))
+@on_virtual_clock
 async def test_an_answer_that_is_lost_leads_to_no_second_machine(number: int) -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -110,6 +115,7 @@ async def test_an_answer_that_is_lost_leads_to_no_second_machine(number: int) ->
 
 
 @pytest.mark.parametrize("number", range(5))
+@on_virtual_clock
 async def test_a_role_that_was_killed_is_followed_by_one_that_goes_on(number: int) -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -134,6 +140,7 @@ async def test_a_role_that_was_killed_is_followed_by_one_that_goes_on(number: in
     assert [generation for _, generation, _, _ in machines.slices()] == [1, 1]
 
 
+@on_virtual_clock
 async def test_a_machine_goes_when_its_pods_are_away_and_not_before() -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -151,6 +158,7 @@ async def test_a_machine_goes_when_its_pods_are_away_and_not_before() -> None:
 
 @pytest.mark.parametrize("number", range(5))
 @pytest.mark.parametrize("is_applied", [True, False], ids=["applied", "refused"])
+@on_virtual_clock
 async def test_a_removal_is_finished_whatever_fails(number: int, *, is_applied: bool) -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -168,6 +176,7 @@ async def test_a_removal_is_finished_whatever_fails(number: int, *, is_applied: 
     assert what_is_left(machines) == []
 
 
+@on_virtual_clock
 async def test_a_node_claim_that_was_never_launched_holds_nothing_up() -> None:
     machines = Machines()
     machines.instance_type()
@@ -180,6 +189,7 @@ async def test_a_node_claim_that_was_never_launched_holds_nothing_up() -> None:
     assert machines.server.writes() == []
 
 
+@on_virtual_clock
 async def test_a_node_claim_without_capacity_says_so_and_goes() -> None:
     machines = Machines()
     machines.instance_type(offerings=[{"zone": "a", "price": 1, "available": False}])
@@ -197,6 +207,7 @@ async def test_a_node_claim_without_capacity_says_so_and_goes() -> None:
     assert is_gone(machines)
 
 
+@on_virtual_clock
 async def test_a_node_that_was_taken_away_does_not_come_back() -> None:
     machines = Machines()
     machines.instance_type()
@@ -210,6 +221,7 @@ async def test_a_node_that_was_taken_away_does_not_come_back() -> None:
     assert what_is_left(machines) in ([], [f"{LEASES}/n"])
 
 
+@on_virtual_clock
 async def test_pods_go_with_a_node_that_somebody_deletes() -> None:
     machines = Machines()
     machines.instance_type()
@@ -225,6 +237,7 @@ async def test_pods_go_with_a_node_that_somebody_deletes() -> None:
     assert machines.server.names(PODS) == []
 
 
+@on_virtual_clock
 async def test_pods_stay_on_another_node_of_the_name() -> None:
     machines = Machines()
     machines.instance_type()
@@ -239,6 +252,7 @@ async def test_pods_stay_on_another_node_of_the_name() -> None:
     assert machines.server.names(PODS) == ["p"]
 
 
+@on_virtual_clock
 async def test_others_node_claims_nodes_and_pods_are_left_alone() -> None:
     machines = Machines()
     machines.instance_type()
@@ -253,6 +267,7 @@ async def test_others_node_claims_nodes_and_pods_are_left_alone() -> None:
     assert machines.server.writes() == []
 
 
+@on_virtual_clock
 async def test_a_node_that_comes_up_after_its_node_claim_has_gone_is_removed() -> None:
     machines = Machines()
     machines.instance_type(count=0)
@@ -268,6 +283,7 @@ async def test_a_node_that_comes_up_after_its_node_claim_has_gone_is_removed() -
         await machines.until(lambda: not machines.get(NODE))
 
 
+@on_virtual_clock
 async def test_a_new_node_claim_of_an_old_name_is_launched_once_the_old_node_is_seen_to_go() -> None:
     machines = Machines()
     machines.instance_type(count=0)
@@ -283,6 +299,7 @@ async def test_a_new_node_claim_of_an_old_name_is_launched_once_the_old_node_is_
     assert list(machines.get(NODE)["metadata"]["annotations"].values()) == [machines.get(CLAIM)["metadata"]["uid"]]
 
 
+@on_virtual_clock
 async def test_an_error_on_one_node_does_not_stop_the_others() -> None:
     machines = Machines()
     machines.instance_type()
@@ -295,6 +312,7 @@ async def test_an_error_on_one_node_does_not_stop_the_others() -> None:
     assert machines.server.names(NODES) == ["good"]
 
 
+@on_virtual_clock
 async def test_another_node_of_the_name_is_told_and_left_alone() -> None:
     machines = Machines()
     machines.instance_type()
@@ -307,6 +325,7 @@ async def test_another_node_of_the_name_is_told_and_left_alone() -> None:
     assert machines.get(NODE)["spec"] == {}
 
 
+@on_virtual_clock
 async def test_a_pod_runs_and_succeeds_after_its_time() -> None:
     machines = Machines()
     machines.instance_type()
@@ -319,6 +338,7 @@ async def test_a_pod_runs_and_succeeds_after_its_time() -> None:
 
 
 @pytest.mark.parametrize("error", [UnclearError("write", 500), ConflictError("write", 409)], ids=lambda one: one.code)
+@on_virtual_clock
 async def test_a_pod_that_is_deleted_goes_even_if_that_fails_once(error: ApiError) -> None:
     machines = Machines()
     machines.instance_type()
@@ -331,6 +351,7 @@ async def test_a_pod_that_is_deleted_goes_even_if_that_fails_once(error: ApiErro
         await machines.until(lambda: not machines.get(POD))
 
 
+@on_virtual_clock
 async def test_containers_with_devices_are_reported_as_stopped_before_their_pod_goes() -> None:
     machines = Machines()
     machines.instance_type()
@@ -344,6 +365,7 @@ async def test_containers_with_devices_are_reported_as_stopped_before_their_pod_
         await machines.until(lambda: "running" not in machines.get(POD)["status"]["containerStatuses"][0]["state"])
 
 
+@on_virtual_clock
 async def test_a_changed_type_reaches_the_slices_that_are_there() -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -356,6 +378,7 @@ async def test_a_changed_type_reaches_the_slices_that_are_there() -> None:
     assert machines.slices() == [("n-gpu.example.com-0", 2, 1, 3)]
 
 
+@on_virtual_clock
 async def test_each_driver_of_a_machine_has_a_pool_of_its_own() -> None:
     machines = Machines()
     groups = [{"driver": one, "name": "device-{index}", "count": 2} for one in ("fpga.example.com", "nic.example.com")]
@@ -368,6 +391,7 @@ async def test_each_driver_of_a_machine_has_a_pool_of_its_own() -> None:
         await machines.until(lambda: len(machines.slices()) == 2)
 
 
+@on_virtual_clock
 async def test_a_machine_without_devices_publishes_nothing() -> None:
     machines = Machines()
     machines.instance_type(count=0)
@@ -378,6 +402,7 @@ async def test_a_machine_without_devices_publishes_nothing() -> None:
     assert machines.server.names(SLICES) == []
 
 
+@on_virtual_clock
 async def test_an_annotation_that_cannot_be_used_is_told() -> None:
     machines = Machines()
     machines.instance_type()
@@ -388,6 +413,7 @@ async def test_an_annotation_that_cannot_be_used_is_told() -> None:
     assert [one.reason for one in machines.notices.told] == ["BadAnnotation"]
 
 
+@on_virtual_clock
 async def test_settings_hold_where_no_annotation_says_otherwise() -> None:
     machines = Machines(DRA_KWOK_REGISTRATION_SECONDS="3600", DRA_KWOK_POD_SECONDS="0.01")
     machines.instance_type()
@@ -400,6 +426,7 @@ async def test_settings_hold_where_no_annotation_says_otherwise() -> None:
     assert machines.server.names(NODES) == ["n"]
 
 
+@on_virtual_clock
 async def test_a_replica_that_does_not_lead_writes_nothing_until_it_does() -> None:
     machines = Machines()
     machines.instance_type()
@@ -413,6 +440,7 @@ async def test_a_replica_that_does_not_lead_writes_nothing_until_it_does() -> No
 
 
 @pytest.mark.parametrize("types", [(), ({"available": False},)], ids=["no type", "no offering"])
+@on_virtual_clock
 async def test_no_node_claim_is_refused_for_a_type_that_has_not_been_seen(types: tuple[dict[str, bool], ...]) -> None:
     machines = Machines()
     for offering in types:
@@ -427,6 +455,7 @@ async def test_no_node_claim_is_refused_for_a_type_that_has_not_been_seen(types:
     assert machines.notices.told == []
 
 
+@on_virtual_clock
 async def test_a_type_that_comes_while_the_server_is_asked_is_taken() -> None:
     machines = Machines()
     async with machines.role():
@@ -437,6 +466,7 @@ async def test_a_type_that_comes_while_the_server_is_asked_is_taken() -> None:
     assert machines.notices.told == []
 
 
+@on_virtual_clock
 async def test_slices_stay_while_the_server_has_a_node_that_has_not_been_seen() -> None:
     machines = Machines()
     machines.instance_type(count=130)
@@ -452,6 +482,7 @@ async def test_slices_stay_while_the_server_has_a_node_that_has_not_been_seen() 
     assert [machines.get(f"{SLICES}/{name}")["metadata"]["uid"] for name in machines.server.names(SLICES)] == before
 
 
+@on_virtual_clock
 async def test_a_machine_goes_with_the_pods_that_have_not_been_seen_yet() -> None:
     machines = Machines()
     machines.instance_type()

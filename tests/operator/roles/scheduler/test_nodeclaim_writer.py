@@ -3,6 +3,7 @@ import pytest
 
 from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import ApiError, ThrottledError, UnclearError
+from dra_operating.loop import on_virtual_clock
 from dra_operating.objects import at
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import NODE_CLAIMS, PODS
@@ -70,6 +71,7 @@ def world() -> World:
     return World()
 
 
+@on_virtual_clock
 async def test_a_new_node_claim_is_one_write_with_its_pods(world: World) -> None:
     order = world.order("a", "b")
 
@@ -79,6 +81,7 @@ async def test_a_new_node_claim_is_one_write_with_its_pods(world: World) -> None
 
 
 @pytest.mark.parametrize("change", ["gone", "made anew", "being deleted", "bound"])
+@on_virtual_clock
 async def test_nothing_is_made_for_pods_that_only_the_cache_has(world: World, change: str) -> None:
     order = world.order("a")
     pod = order.nominated[0].pod
@@ -98,6 +101,7 @@ async def test_nothing_is_made_for_pods_that_only_the_cache_has(world: World, ch
     assert (world.told, world.server.verbs()) == (["Dropped"], [])
 
 
+@on_virtual_clock
 async def test_one_pod_that_is_left_is_enough(world: World) -> None:
     order = world.order("a", "b")
     world.server.remove(PODS.object_path(order.nominated[0].pod.key))
@@ -107,6 +111,7 @@ async def test_one_pod_that_is_left_is_enough(world: World) -> None:
     assert (world.told, world.pods(order.claim)) == (["Done"], ["a", "b"])
 
 
+@on_virtual_clock
 async def test_a_node_claim_takes_more_pods_under_the_version_that_was_seen(world: World) -> None:
     world.see(world.order("a").claim)
     order = world.order("b")
@@ -117,6 +122,7 @@ async def test_a_node_claim_takes_more_pods_under_the_version_that_was_seen(worl
     assert (world.told, world.server.verbs(), world.pods(order.claim)) == (["Done"], ["patch"], ["a", "b"])
 
 
+@on_virtual_clock
 async def test_a_node_claim_that_changed_unseen_is_left_to_the_next_plan(world: World) -> None:
     claim = world.see(world.order("a").claim)
     order = world.order("b")
@@ -127,6 +133,7 @@ async def test_a_node_claim_that_changed_unseen_is_left_to_the_next_plan(world: 
     assert (world.told, world.pods(claim)) == (["Conflict"], ["a"])
 
 
+@on_virtual_clock
 async def test_a_newer_version_of_the_same_is_no_obstacle(world: World) -> None:
     claim = world.see(world.order("a").claim)
     order = world.order("b")
@@ -137,6 +144,7 @@ async def test_a_newer_version_of_the_same_is_no_obstacle(world: World) -> None:
     assert (world.told, world.pods(claim)) == (["Done"], ["a", "b"])
 
 
+@on_virtual_clock
 async def test_a_node_claim_whose_machine_is_chosen_meanwhile_is_not_extended(world: World) -> None:
     claim = world.see(world.order("a").claim)
     order = world.order("b")
@@ -147,6 +155,7 @@ async def test_a_node_claim_whose_machine_is_chosen_meanwhile_is_not_extended(wo
     assert (world.told, world.server.verbs()) == (["Dropped"], [])
 
 
+@on_virtual_clock
 async def test_a_node_claim_that_is_gone_is_not_extended(world: World) -> None:
     claim = world.see(world.order("a").claim)
     order = world.order("b")
@@ -159,6 +168,7 @@ async def test_a_node_claim_that_is_gone_is_not_extended(world: World) -> None:
 
 @pytest.mark.parametrize("is_applied", [False, True], ids=["lost", "applied"])
 @pytest.mark.parametrize("verb", ["create", "patch"])
+@on_virtual_clock
 async def test_an_unclear_answer_is_followed_by_a_look(world: World, verb: str, *, is_applied: bool) -> None:
     order = world.order("a")
     if verb == "patch":
@@ -173,6 +183,7 @@ async def test_an_unclear_answer_is_followed_by_a_look(world: World, verb: str, 
     assert [path for path in world.server.objects if path.startswith(NODE_CLAIMS.path)] == [path_of(order.claim)]
 
 
+@on_virtual_clock
 async def test_what_another_replica_has_written_is_taken_in(world: World) -> None:
     order = world.order("a")
     world.server.put(path_of(order.claim), write(order.claim))
@@ -183,6 +194,7 @@ async def test_what_another_replica_has_written_is_taken_in(world: World) -> Non
     assert [one["metadata"]["name"] for one in world.server.learned] == [order.claim.name]
 
 
+@on_virtual_clock
 async def test_a_node_claim_of_that_name_for_other_pods_is_not_ours(world: World) -> None:
     order = world.order("a")
     metadata = msgspec.structs.replace(order.claim.metadata, annotations={})
@@ -193,6 +205,7 @@ async def test_a_node_claim_of_that_name_for_other_pods_is_not_ours(world: World
     assert world.told == ["Conflict"]
 
 
+@on_virtual_clock
 async def test_a_busy_server_is_asked_again(world: World) -> None:
     world.server.faults.append(Fault(verb="create", path="", error=ThrottledError("create", 429)))
 
@@ -201,6 +214,7 @@ async def test_a_busy_server_is_asked_again(world: World) -> None:
     assert world.told == ["Done"]
 
 
+@on_virtual_clock
 async def test_a_refusal_is_told_to_the_pods(world: World) -> None:
     error = ApiError("create nodeclaims", 403, reason="Forbidden", message="no permission")
     world.server.faults.append(Fault(verb="create", path="", error=error))
@@ -210,6 +224,7 @@ async def test_a_refusal_is_told_to_the_pods(world: World) -> None:
     assert (world.told, len(world.refusals)) == (["Refused"], 1)
 
 
+@on_virtual_clock
 async def test_nothing_is_written_without_leadership(world: World) -> None:
     world.may_write = False
 
@@ -218,6 +233,7 @@ async def test_nothing_is_written_without_leadership(world: World) -> None:
     assert (world.told, world.server.calls) == (["Dropped"], [])
 
 
+@on_virtual_clock
 async def test_no_node_is_made_for_pods_that_are_all_gone(world: World) -> None:
     order = world.order("a")
     world.cache.drop(Pod, ObjectKey("default", "a"), "uid-default-a")
@@ -227,6 +243,7 @@ async def test_no_node_is_made_for_pods_that_are_all_gone(world: World) -> None:
     assert (world.told, world.server.calls) == (["Dropped"], [])
 
 
+@on_virtual_clock
 async def test_a_node_claim_that_is_too_many_is_deleted_as_it_was_seen(world: World) -> None:
     double = world.see(world.order("a").claim)
 
@@ -236,6 +253,7 @@ async def test_a_node_claim_that_is_too_many_is_deleted_as_it_was_seen(world: Wo
 
 
 @pytest.mark.parametrize("change", ["touched", "not leading"])
+@on_virtual_clock
 async def test_a_node_claim_that_may_not_be_too_many_any_more_stays(world: World, change: str) -> None:
     double = world.see(world.order("a").claim)
     if change == "touched":
