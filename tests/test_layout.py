@@ -45,7 +45,7 @@ SAME_IN_EACH_PLACE = frozenset(
 
 # One letter of each in brackets, so that this file does not hold what it looks for.
 REGISTRY = re.compile(r"py[p]i\.org|python[h]osted\.org|npm[j]s\.|proxy\.go[l]ang\.org|crates[.]io|repo1?\.[m]aven")
-MACHINE_PATH = re.compile(r"(?<![\w./$-])/(?:home/|root/|Users/|tm[p]/|wor[k]/main|wor[k]/shared)")
+MACHINE_PATH = re.compile(r"/(?<![\w./$-]/)(?:home/|root/|Users/|tm[p]/|wor[k]/main|wor[k]/shared)")
 
 
 def product_modules() -> Iterator[tuple[str, Path]]:
@@ -54,11 +54,12 @@ def product_modules() -> Iterator[tuple[str, Path]]:
             yield path.relative_to(ROOT).as_posix(), path
 
 
-def lines() -> Iterator[tuple[str, str]]:
+def places_of(pattern: re.Pattern[str]) -> Iterator[str]:
     for path in project_files():
-        name = path.relative_to(ROOT)
-        for number, line in enumerate(path.read_text(errors="replace").splitlines(), start=1):
-            yield f"{name}:{number}", line
+        text = path.read_text(errors="replace")
+        for found in pattern.finditer(text):
+            number = text.count("\n", 0, found.start()) + 1
+            yield f"{path.relative_to(ROOT)}:{number}"
 
 
 @pytest.mark.parametrize("folder", NO_PACKAGE)
@@ -130,11 +131,11 @@ def test_a_file_has_its_name_for_itself_in_its_package() -> None:
 
 
 def test_no_package_registry_is_named() -> None:
-    assert [place for place, line in lines() if REGISTRY.search(line)] == []
+    assert list(places_of(REGISTRY)) == []
 
 
 def test_no_path_of_one_machine_is_named() -> None:
-    assert [place for place, line in lines() if MACHINE_PATH.search(line)] == []
+    assert list(places_of(MACHINE_PATH)) == []
 
 
 def test_the_licence_is_there_in_full() -> None:

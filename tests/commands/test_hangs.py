@@ -1,6 +1,8 @@
 """Each kind of hang ends with the stacks of all threads, and the tests after it run."""
 
 import re
+from concurrent.futures import ThreadPoolExecutor
+from subprocess import CompletedProcess
 
 import pytest
 
@@ -82,12 +84,26 @@ LEAVES_A_THREAD = """
         pass
 """
 SHORT_GRACE = ("-o", "timeout_grace=0.2")
+DISTRIBUTIONS, WORKERS = ("loadfile", "worksteal"), (0, 1)
 
 
 @pytest.fixture(scope="module")
-def interrupted(tmp_path_factory: pytest.TempPathFactory) -> str:
-    files = {"test_it.py": HEAD + INTERRUPTED}
-    return run_pytest(tmp_path_factory.mktemp("hangs"), files, "-p", "pytest_asyncio.plugin").stdout
+def runs(tmp_path_factory: pytest.TempPathFactory) -> dict[str | int, CompletedProcess[str]]:
+    """Side by side, since they mostly wait for their time-outs."""
+    deaf = {"test_deaf.py": HEAD + DEAF, "test_next.py": "def test_next(): pass"}
+    asked = {
+        "interrupted": ({"test_it.py": HEAD + INTERRUPTED}, "-p", "pytest_asyncio.plugin"),
+        **{name: (deaf, "-n1", f"--dist={name}", *SHORT_GRACE) for name in DISTRIBUTIONS},
+        **{count: ({"test_it.py": HEAD + LEAVES_A_THREAD}, f"-n{count}", *SHORT_GRACE) for count in WORKERS},
+    }
+    with ThreadPoolExecutor() as pool:
+        begun = {key: pool.submit(run_pytest, tmp_path_factory.mktemp("hangs"), *one) for key, one in asked.items()}
+    return {key: one.result() for key, one in begun.items()}
+
+
+@pytest.fixture
+def interrupted(runs) -> str:
+    return runs["interrupted"].stdout
 
 
 @pytest.mark.parametrize(
@@ -112,11 +128,9 @@ def test_the_run_goes_on_to_its_end(interrupted: str) -> None:
     assert " 4 failed, 2 passed, 2 errors in " in interrupted.splitlines()[-1]
 
 
-@pytest.mark.parametrize("distribution", ["loadfile", "worksteal"])
-def test_a_test_that_cannot_be_interrupted_ends_its_worker_once(tmp_path, distribution: str) -> None:
-    files = {"test_deaf.py": HEAD + DEAF, "test_next.py": "def test_next(): pass"}
-
-    ended = run_pytest(tmp_path, files, "-n1", f"--dist={distribution}", *SHORT_GRACE)
+@pytest.mark.parametrize("distribution", DISTRIBUTIONS)
+def test_a_test_that_cannot_be_interrupted_ends_its_worker_once(runs, distribution: str) -> None:
+    ended = runs[distribution]
 
     for test in ("test_swallows_everything", "test_holds_the_gil"):
         assert ended.stdout.count(f" in {test}\n") == 1
@@ -125,9 +139,9 @@ def test_a_test_that_cannot_be_interrupted_ends_its_worker_once(tmp_path, distri
     assert " 2 failed, 2 passed in " in ended.stdout.splitlines()[-1]
 
 
-@pytest.mark.parametrize("workers", [0, 1])
-def test_a_thread_that_is_left_running_fails_the_run_and_does_not_keep_it_from_ending(tmp_path, workers: int) -> None:
-    ended = run_pytest(tmp_path, {"test_it.py": HEAD + LEAVES_A_THREAD}, f"-n{workers}", *SHORT_GRACE)
+@pytest.mark.parametrize("workers", WORKERS)
+def test_a_thread_that_is_left_running_fails_the_run_and_does_not_keep_it_from_ending(runs, workers: int) -> None:
+    ended = runs[workers]
 
     assert ended.returncode == 1
     assert "test_it.py::test_leaves_a_thread left thread forgotten running" in ended.stdout

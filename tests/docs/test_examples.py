@@ -44,7 +44,9 @@ def _in_the_checkout(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_every_command_has_valid_arguments() -> None:
-    assert [words for words in COMMANDS if parser("dra").parse_known_args(words)[1]] == []
+    parse = parser("dra").parse_known_args
+
+    assert [words for words in COMMANDS if parse(words)[1]] == []
 
 
 @pytest.mark.parametrize("words", [one for one in COMMANDS if needs_only_the_checkout(list(one))], ids=" ".join)

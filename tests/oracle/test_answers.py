@@ -13,7 +13,7 @@ PENDING = ROOT / "tests" / "cases" / "every-node-says-why-not.yaml"
 @pytest.fixture
 def other_tree(tmp_path: Path) -> Path:
     for folder in CODE_OF_A_TREE:
-        shutil.copytree(ROOT / folder, tmp_path / "tree" / folder, ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(ROOT / folder, tmp_path / "tree" / folder)
     return tmp_path / "tree"
 
 

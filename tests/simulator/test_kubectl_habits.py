@@ -190,6 +190,9 @@ def test_the_help_of_a_command_has_a_description_and_examples(command) -> None:
     assert any(command.name in line and line in ended.out for _, line in command.examples)
 
 
+PARSER = parser("dra")
+
+
 def calls_in(example: str) -> list[list[str]]:
     """Return the words of each call of `dra` in a pipeline."""
     parts = example.removeprefix('eval "$(').removesuffix(')"').split(" | ")
@@ -199,7 +202,7 @@ def calls_in(example: str) -> list[list[str]]:
 @pytest.mark.parametrize("example", [line for command in ALL_COMMANDS for _, line in command.examples])
 def test_an_example_of_the_help_works(example: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     calls = calls_in(example)
-    parsed = [parser("dra").parse_args(words) for words in calls]
+    parsed = [PARSER.parse_args(words) for words in calls]
     assert parsed
     # These need a real server or a recording, or do not end.
     if any(one.command in {"doctor", "replay", "ui", "uninstall"} or vars(one).get("watch") for one in parsed):

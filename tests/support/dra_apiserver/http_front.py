@@ -68,10 +68,12 @@ class HttpFront:
     def kubeconfig(self, folder: Path, **context: str) -> Path:
         """Write a kubeconfig with today's token, as a new login does. Its contexts are `here` and `nowhere`."""
         servers = {"here": f"http://127.0.0.1:{self._http.server_port}", "nowhere": self.nowhere}
+        # There is no TLS here, and a client that verifies takes 80 ms to load the system's certificates.
+        plain = {"insecure-skip-tls-verify": True}
         content = {
             "current-context": "here",
             "contexts": [{"name": name, "context": {"cluster": name, "user": "me", **context}} for name in servers],
-            "clusters": [{"name": name, "cluster": {"server": url}} for name, url in servers.items()],
+            "clusters": [{"name": name, "cluster": {"server": url, **plain}} for name, url in servers.items()],
             "users": [{"name": "me", "user": {"token": self.token}}],
         }
         (file := folder / "kubeconfig").write_text(yaml.safe_dump(content))

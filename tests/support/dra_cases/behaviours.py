@@ -89,6 +89,7 @@ def read_behaviours(text: str = "") -> Behaviours:
 
 
 @cache
+@cache
 def names_in(file: str) -> list[str]:
     """The cases of a YAML file, or the test functions of a module."""
     text = (FOLDER / file).read_text()

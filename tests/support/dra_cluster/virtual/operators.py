@@ -12,13 +12,17 @@ from dra_cluster.virtual.network import ProxiedLink, VirtualProxy
 from dra_cluster.virtual.rights import Rights, rights_of
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.waiting import wait_until
-from dra_operator.metrics import REGISTRY
+from dra_operator.metrics import METRICS, REGISTRY
 from dra_soak.network import Link
 from dra_soak.replica import Replica
 from dra_soak.story_site import STEADY
 from dra_soak.virtual_loop import ProcessLoop
 
-COUNTED = ("_total", "_count", "_sum")
+COUNTED = (
+    *(one.name for one in METRICS if one.kind == "counter"),
+    *(f"{one.name}_count" for one in METRICS if one.kind == "histogram" and not one.labels),
+)
+"""Not the histograms with labels, whose series pile up from test to test and would slow each start."""
 ALLOCATED = 'dra_scheduler_devices{state="allocated"}'
 FOR_EVER = 1e9
 
@@ -57,7 +61,7 @@ class VirtualOperator(RunningOperator):
         return self._process.failures
 
     def start(self) -> None:
-        self._counted_before = _counters()
+        self._counted_before = _samples(*COUNTED)
         self._process.start()
 
     def ask(self, path: str) -> tuple[int, str]:
@@ -73,7 +77,9 @@ class VirtualOperator(RunningOperator):
             return runtime.view.devices_taken()
         if found := re.fullmatch(r'dra_scheduler_watch_version\{resource="(.+)"\}', name):
             return next((runtime.watches[one.kind].progress for one in runtime.watched if one.name == found[1]), 0)
-        return _samples(name.partition("{")[0]).get(name, 0.0) - self._counted_before.get(name, 0.0)
+        series = name.partition("{")[0]
+        assert series in COUNTED or not series.endswith(("_count", "_sum", "_bucket")), "it counts earlier tests too"
+        return _samples(series).get(name, 0.0) - self._counted_before.get(name, 0.0)
 
     def log_size(self) -> int:
         return len(self._log())
@@ -107,16 +113,11 @@ class VirtualOperators(Operators):
         return self._all[-1]
 
 
-def _counters() -> dict[str, float]:
-    return _samples("", COUNTED)
-
-
-def _samples(name: str, endings: tuple[str, ...] = ("",)) -> dict[str, float]:
-    """The values of the series of a name, or of all, as /metrics writes them."""
+def _samples(*names: str) -> dict[str, float]:
+    """The values of the series of these names, as /metrics writes them."""
     found = {}
-    for family in (REGISTRY.restricted_registry([name]) if name else REGISTRY).collect():
+    for family in REGISTRY.restricted_registry(names).collect():
         for sample in family.samples:
-            if sample.name.endswith(endings):
-                labels = ",".join(f'{key}="{value}"' for key, value in sorted(sample.labels.items()))
-                found[f"{sample.name}{{{labels}}}" if labels else sample.name] = sample.value
+            labels = ",".join(f'{key}="{value}"' for key, value in sorted(sample.labels.items()))
+            found[f"{sample.name}{{{labels}}}" if labels else sample.name] = sample.value
     return found
