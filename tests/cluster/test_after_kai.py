@@ -1,7 +1,5 @@
 """A cluster that KAI has served: its older CRDs, its BindRequests, and its scheduler name."""
 
-from collections.abc import Iterator
-
 import pytest
 
 from dra_builders import manifests
@@ -25,13 +23,12 @@ NAMES = "dra-scheduler,kai-scheduler,default-scheduler"
 
 
 @pytest.fixture(autouse=True)
-def operator(apart: Cluster) -> Iterator[RunningOperator]:
-    running = apart.operators.add(
+def operator(apart: Cluster) -> RunningOperator:
+    running = apart.operators.of_file(
         "successor", roles="scheduler,binder,podgroups", account="dra-scheduler", scheduler_name=NAMES
     )
     running.run()
-    yield running
-    running.kill()
+    return running
 
 
 @pytest.mark.parametrize("release", ["0.16", "0.17"])

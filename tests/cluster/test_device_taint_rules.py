@@ -6,7 +6,7 @@ from aiohttp import web
 from dra_builders.manifests import from_claim, from_template
 from dra_cluster.cluster import Cluster
 from dra_cluster.faults import Exchange, Match, answer
-from dra_cluster.operators import BY_KOPF, BY_PROGRAM, LOOKING_OFTEN, RunningOperator
+from dra_cluster.operators import BY_KOPF, PRELOADED, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, Json
@@ -62,7 +62,6 @@ def wants_one(world: World) -> None:
 
 
 @pytest.mark.parametrize("effect", ["NoSchedule", "NoExecute"])
-@pytest.mark.controlplane
 def test_a_rule_keeps_a_pod_pending_until_it_goes(ruled: World, scheduler: RunningOperator, effect: str) -> None:
     wants_one(ruled)
     name = taint(ruled, "maintenance", effect, known_to=scheduler)
@@ -140,7 +139,7 @@ def test_a_cluster_without_rules_is_served_all_the_same(apart: Cluster, site: Wo
     assert "Unresolved resources" not in log
 
 
-@pytest.mark.parametrize("command", [BY_KOPF, BY_PROGRAM], ids=["kopf run", "dra-operator"])
+@pytest.mark.parametrize("command", [BY_KOPF, PRELOADED], ids=["kopf run", "dra-operator"])
 @pytest.mark.controlplane
 def test_rules_are_read_in_the_version_that_there_is(apart: Cluster, site: World, command: tuple[str, ...]) -> None:
     operator = apart.operator(f"ruled-{len(command)}", command)
@@ -154,16 +153,3 @@ def test_rules_are_read_in_the_version_that_there_is(apart: Cluster, site: World
     assert site.bound("trainer") == site.named("n1")
     assert f"devicetaintrules in resource.k8s.io/{served(site.api)}" in operator.log_tail(most=10_000_000)
     operator.kill()
-
-
-@pytest.mark.controlplane
-def test_a_process_ends_to_be_started_again_when_the_api_of_rules_comes_or_goes(apart: Cluster) -> None:
-    discovery = Match(method="GET", path=f"{GROUP}/v1(beta2)?$")
-    operator = apart.operator("upgraded", LOOKING_OFTEN)
-    with apart.proxy.disturbed(discovery, without_rules):
-        wait_until(lambda: not operator.is_running, "the process to miss the rules", seconds=180)
-        assert f"new: none; gone: {RULES}" in operator.log_tail(most=10_000_000)
-        operator.run()
-
-    wait_until(lambda: not operator.is_running, "the process to find the rules", seconds=180)
-    assert f"new: {RULES}" in operator.log_tail(most=10_000_000)

@@ -49,13 +49,13 @@ DECISION = Match(method="POST", path="/bindrequests$")
 
 @pytest.fixture
 def scheduler(apart: Cluster) -> RunningOperator:
-    return apart.operators.add("scheduler", roles="scheduler", account="dra-scheduler")
+    return apart.operators.of_file("scheduler", roles="scheduler", account="dra-scheduler")
 
 
 @pytest.fixture
 def binder(apart: Cluster) -> RunningOperator:
     """With one slot, its writes come one after the other, and every gang is larger than its concurrency."""
-    return apart.operators.add("binder", roles="binder", account="dra-binder", bind_concurrency="1")
+    return apart.operators.of_file("binder", roles="binder", account="dra-binder", bind_concurrency="1")
 
 
 @pytest.fixture
@@ -68,8 +68,6 @@ def world(apart: Cluster, site: World, scheduler: RunningOperator, binder: Runni
     scheduler.wait_seen(site.create(high))
     yield site
     apart.proxy.calm()
-    scheduler.kill()
-    binder.kill()
     assert apart.witness.violations(site.driver) == []
 
 
@@ -481,7 +479,6 @@ def test_a_gang_that_never_gets_ready_is_freed_and_backs_off_across_a_restart(
         timed.kill()
 
 
-@pytest.mark.controlplane
 def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World, scheduler: RunningOperator) -> None:
     def counted() -> int:
         records = world.api.items(RECORDS, namespace=world.namespace)
@@ -511,10 +508,11 @@ def test_the_brake_counts_across_a_restart_and_ends_with_its_record(world: World
 
 @pytest.mark.parametrize("crd", ["ours", "KAI's"])
 @pytest.mark.controlplane
-def test_a_promise_with_4000_victims_is_stored_whole(apart: Cluster, world: World, crd: str) -> None:
-    request = large_promise(4_000, world.namespace)
+def test_a_promise_with_4000_victims_is_stored_whole(apart: Cluster, site: World, crd: str) -> None:
+    apart.operators.end_file()
+    request = large_promise(4_000, site.namespace)
     with kai_schema(apart.api, "BindRequest") if crd != "ours" else nullcontext():
-        stored = world.api.create(write(request))
+        stored = site.api.create(write(request))
 
     assert read_as(BindRequest, stored).spec.promise == request.spec.promise
 

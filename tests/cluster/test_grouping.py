@@ -29,17 +29,15 @@ PATIENCE = 90.0
 
 
 @pytest.fixture(autouse=True)
-def operator(apart: Cluster) -> Iterator[RunningOperator]:
-    running = apart.operator("gangs")
-    yield running
-    running.kill()
+def operator(apart: Cluster) -> RunningOperator:
+    running = apart.operators.of_file("gangs", roles="scheduler,binder", account="dra-scheduler")
+    running.run()
+    return running
 
 
 @pytest.fixture
-def grouper(apart: Cluster) -> Iterator[RunningOperator]:
-    role = apart.operators.add("grouper", roles="podgroups", account="dra-podgroups")
-    yield role
-    role.kill()
+def grouper(apart: Cluster) -> RunningOperator:
+    return apart.operators.of_file("grouper", roles="podgroups", account="dra-podgroups")
 
 
 def job_spec(pods: int, *claims: Json) -> Json:

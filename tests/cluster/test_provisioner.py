@@ -16,13 +16,13 @@ def test_kube_scheduler_reschedules_after_resource_exhausted(
     storage.claim("data")
     ground.pod("app", on=node, volumes=mounts("data"), schedulerName="default-scheduler")
 
-    kube_scheduler = control_plane.start_scheduler()
+    control_plane.start_scheduler()
     try:
         ground.told("app", "FailedScheduling", 'provisioning failed for PVC "data"')
         storage.publish(node, "3Gi")
         assert ground.bound("app") == segment_of(storage.bound("data")) == node
     finally:
-        kube_scheduler.kill()
+        control_plane.end("kube-scheduler")
 
     assert storage.selected_nodes("data")[:3] == [node, "", node]
     (capacity,) = ground.api.items("storage.k8s.io/v1/csistoragecapacities", namespace=ground.namespace)

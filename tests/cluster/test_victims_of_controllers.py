@@ -24,11 +24,10 @@ KINDS = ("ReplicaSet", "StatefulSet")
 
 
 @pytest.fixture
-def operator(apart: Cluster) -> Iterator[RunningOperator]:
-    running = apart.operators.add("controllers", roles="scheduler,binder,podgroups", account="dra-scheduler")
+def operator(apart: Cluster) -> RunningOperator:
+    running = apart.operators.of_file("controllers", roles="scheduler,binder,podgroups", account="dra-scheduler")
     running.run()
-    yield running
-    running.kill()
+    return running
 
 
 @pytest.fixture

@@ -165,11 +165,11 @@ def planning(world: World) -> Iterator[Planning]:
 def contest(world: World, control_plane: ControlPlane) -> Iterator[World]:
     """kube-scheduler is at work on the same devices: one may be given out twice, but never for good."""
     world.is_contested = True
-    component = control_plane.start_scheduler()
+    control_plane.start_scheduler()
     yield world
     # Whoever kills it in the middle of something leaves a claim behind that nobody looks after.
     world.mirror.until(lambda: not leftovers(world.mirror, world.namespace), "the schedulers to be at rest")
-    component.kill()
+    control_plane.end("kube-scheduler")
 
 
 def wait_until_free(world: World, scheduler: RunningOperator) -> None:
@@ -196,6 +196,13 @@ def wait_for_rest(world: World, scheduler: RunningOperator, binder: RunningOpera
         world.mirror.until(lambda: not unrest(), "rest")
     except TimeoutError:
         pytest.fail(f"not at rest: {unrest()}")
+
+
+@pytest.fixture(scope="module", autouse=True)
+def end_of_file() -> Iterator[None]:
+    yield
+    for operators in Operators.OPEN:
+        operators.end_file()
 
 
 def pytest_runtest_setup() -> None:

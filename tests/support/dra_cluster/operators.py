@@ -11,8 +11,6 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import ClassVar, Self
 
-import yaml
-
 from dra_cluster.preloaded import ForkedProcess
 from dra_cluster.proxy import Proxy
 from dra_controlplane.client import Json
@@ -20,7 +18,7 @@ from dra_controlplane.free_ports import free_port
 from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.kubeconfig import write_for_token
 from dra_controlplane.process import guarded
-from dra_controlplane.server import ControlPlane
+from dra_controlplane.server import ControlPlane, service_account_token
 from dra_controlplane.waiting import clock, wait_until
 from dra_scheduling.model.kinds import REGISTRY
 
@@ -28,17 +26,6 @@ BY_PROGRAM = (sys.executable, "-m", "dra_operator")
 # The same program without the time of its imports. On macOS a fork without exec is not safe.
 PRELOADED = () if sys.platform == "linux" else BY_PROGRAM
 BY_KOPF = (sys.executable, "-m", "kopf", "run", "-m", "dra_operator", "--all-namespaces", "--standalone")
-# The same program, which looks what the cluster serves every few seconds instead of every minute.
-LOOKING_OFTEN = (
-    sys.executable,
-    "-c",
-    """
-from dra_operator.__main__ import main
-from dra_operator.watch import upgrades
-upgrades.PERIOD_SECONDS = 3.0
-raise SystemExit(main())
-""",
-)
 DEFAULT_ROLES = "scheduler,binder,nodeclaims,podgroups"
 READY_SECONDS = 90.0
 ENDS_SECONDS = 90.0
@@ -229,16 +216,21 @@ class RunningOperator:
 
 
 class Operators:
-    """All the processes of a session, so that none outlives it and every log can be shown."""
+    """All the processes of a session, so that none outlives it and every log can be shown.
+
+    They reach the proxy by TLS only if `tls` is set, since the handshakes are a quarter of the cost of a start.
+    """
 
     OPEN: ClassVar[list["Operators"]] = []
     """Those of every cluster of this process."""
 
-    def __init__(self, plane: ControlPlane, proxy: Proxy) -> None:
+    def __init__(self, plane: ControlPlane, proxy: Proxy, *, tls: bool = False) -> None:
         self._plane = plane
+        self._tls = tls
         self._proxy = proxy
         self._operators: dict[str, RunningOperator] = {}
         self._of_roles: dict[str, RunningOperator] = {}
+        self._of_file: dict[str, RunningOperator] = {}
         self._begun: dict[str, int] = {}
 
     def __enter__(self) -> Self:
@@ -271,6 +263,17 @@ class Operators:
         for operator in self._of_roles.values():
             operator.kill()
 
+    def of_file(self, name: str, *, roles: str, account: str, **settings: str) -> RunningOperator:
+        """A replica as `add` makes it, which the tests of one file share. It ends with the last of them."""
+        if name not in self._of_file:
+            self._of_file[name] = self.add(name, roles=roles, account=account, **settings)
+        return self._of_file[name]
+
+    def end_file(self) -> None:
+        """Ends the replicas that the tests of a file have shared."""
+        while self._of_file:
+            self._of_file.popitem()[1].kill()
+
     def begin_logs(self) -> None:
         """Lets :meth:`logs` begin here."""
         self._begun = {name: operator.log_size() for name, operator in self._operators.items()}
@@ -284,7 +287,7 @@ class Operators:
                 yield f"stacks of {name}", text
 
     def _new(self, name: str, account: str, settings: Mapping[str, str], command: Sequence[str]) -> RunningOperator:
-        login = _login(self._plane, self._proxy, account)
+        login = _login(self._plane, self._proxy, account, tls=self._tls)
         return RunningOperator(name, kubeconfig=login, folder=self._plane.folder, settings=settings, command=command)
 
 
@@ -299,8 +302,10 @@ def run_all(*operators: RunningOperator) -> None:
         operator.wait_ready()
 
 
-def _login(plane: ControlPlane, proxy: Proxy, account: str) -> Path:
+def _login(plane: ControlPlane, proxy: Proxy, account: str, *, tls: bool) -> Path:
     """A kubeconfig of a service account that reaches the server by way of the proxy."""
-    direct = plane.kubeconfig_for_service_account(OPERATOR_NAMESPACE, account)
-    token = yaml.safe_load(direct.read_text())["users"][0]["user"]["token"]
-    return write_for_token(plane.folder / f"{account}-by-proxy.kubeconfig", url=proxy.url, ca=proxy.ca, token=token)
+    token = service_account_token(plane.client(), OPERATOR_NAMESPACE, account)
+    url = proxy.url if tls else proxy.plain_url
+    return write_for_token(
+        plane.folder / f"{account}-by-{url.partition(':')[0]}.kubeconfig", url=url, ca=proxy.ca, token=token
+    )

@@ -110,6 +110,10 @@ if __name__ == "__main__":
     faulthandler.enable()
     main = importlib.import_module("dra_operator.__main__").main
     importlib.import_module("dra_operator.program")
+    # The first page of a kind makes its decoder.
+    objects = importlib.import_module("dra_scheduling.wire.objects")
+    for kind in objects.API_OF:
+        objects.read_list(kind, b"{}")
     gc.freeze()
     _serve()
     sys.exit(main([]))

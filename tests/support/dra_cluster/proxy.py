@@ -58,7 +58,7 @@ class Proxy(Disturbances):
         self._identity = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         self._identity.load_cert_chain(certificate, key)
         self._streams: set[Stream] = set()
-        self._port = 0
+        self._port = self._plain_port = 0
         self._started = threading.Event()
         self._loop = asyncio.new_event_loop()
         self._over = asyncio.Event()
@@ -79,6 +79,11 @@ class Proxy(Disturbances):
     def url(self) -> str:
         """Where it answers."""
         return f"https://127.0.0.1:{self._port}"
+
+    @property
+    def plain_url(self) -> str:
+        """Where it answers without TLS. An operator opens a connection for each kind that it watches."""
+        return f"http://127.0.0.1:{self._plain_port}"
 
     def freeze_watches(self, path: str = "") -> int:
         chosen = self._watches(path)
@@ -103,9 +108,9 @@ class Proxy(Disturbances):
             self._session = session
             runner = web.ServerRunner(web.Server(self._handle), handle_signals=False, shutdown_timeout=0.1)
             await runner.setup()
-            site = web.TCPSite(runner, "127.0.0.1", 0, ssl_context=self._identity, backlog=BACKLOG)
-            await site.start()
-            self._port = runner.addresses[0][1]
+            for identity in (self._identity, None):
+                await web.TCPSite(runner, "127.0.0.1", 0, ssl_context=identity, backlog=BACKLOG).start()
+            self._port, self._plain_port = (address[1] for address in runner.addresses)
             self._started.set()
             await self._over.wait()
             await runner.cleanup()

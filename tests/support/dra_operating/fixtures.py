@@ -33,6 +33,6 @@ def replicas(
     """Adds operators that end with the test. They find no Lease and leave none."""
     leases = path_of("coordination.k8s.io/v1/leases", namespace=OPERATOR_NAMESPACE)
     ground.api.request("DELETE", leases)
-    with Operators(control_plane, proxy) as operators:
+    with Operators(control_plane, proxy, tls=True) as operators:
         yield operators
     ground.api.request("DELETE", leases)
