@@ -1,5 +1,6 @@
 """Runs both halves of the tests, and gives one verdict."""
 
+import os
 import subprocess
 import sys
 import time
@@ -64,7 +65,10 @@ def run_halves(halves: Sequence[str], servers: str, arguments: Sequence[str]) ->
 
 
 def _pytest(*arguments: str, output: int | None = None) -> int:
-    with subprocess.Popen([*guarded(), sys.executable, "-P", "-m", "pytest", *arguments], stdout=output) as process:
+    # The workers fill the cores already, and Go's idle threads spin. What needs building is built outside of pytest.
+    environment = {"GOMAXPROCS": "1", **os.environ}
+    command = [*guarded(), sys.executable, "-P", "-m", "pytest", *arguments]
+    with subprocess.Popen(command, env=environment, stdout=output) as process:
         try:
             return process.wait()
         except KeyboardInterrupt:
