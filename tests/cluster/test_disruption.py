@@ -1,4 +1,4 @@
-"""Nodes that go on a real server: replaced first, drained by eviction, and whatever is killed, once."""
+"""Nodes that go: replaced first, drained by eviction, and whatever is killed, once."""
 
 import pytest
 
@@ -33,7 +33,6 @@ def says_why_it_goes(proxy: Proxy, node: str, reason: str) -> bool:
     return any(0 < one.status < REFUSED for one in proxy.writes(said))
 
 
-@pytest.mark.controlplane
 def test_a_node_is_replaced_by_a_cheaper_one_which_goes_once_it_is_empty(stage: Stage, proxy: Proxy) -> None:
     before = oversized(stage)
 
@@ -212,6 +211,7 @@ def test_nodes_become_one_cheaper_node_once_budgets_let_all_of_them_go(stage: St
     assert all(stage.has_devices(name, 1) for name in pods)
 
 
+@pytest.mark.controlplane
 def test_pods_that_share_a_claim_leave_a_node_together_and_share_its_device_on_the_next(stage: Stage) -> None:
     stage.scene.machine("large", stage.scene.group("gpu", 4))
     stage.world.create(manifests.claim("common", stage.scene.wants("gpu", 2)))

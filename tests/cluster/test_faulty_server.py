@@ -45,7 +45,6 @@ def test_no_consumer_is_lost_when_two_pods_reserve_one_claim(world: World, proxy
     rule.wait()
 
 
-@pytest.mark.controlplane
 def test_a_bind_that_keeps_failing_is_undone_and_says_so(world: World, proxy: Proxy) -> None:
     with proxy.disturbed(WRITES["bind"], answer(500)):
         begin_bind(world)

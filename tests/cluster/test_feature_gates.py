@@ -8,8 +8,6 @@ from dra_cluster.cluster import Cluster
 from dra_cluster.operators import RunningOperator
 from dra_cluster.world import World, devices
 
-pytestmark = pytest.mark.controlplane
-
 
 @pytest.fixture
 def plain(apart: Cluster) -> Iterator[RunningOperator]:

@@ -2,8 +2,6 @@
 
 from collections import Counter
 
-import pytest
-
 from dra_builders import manifests
 from dra_builders.manifests import from_template
 from dra_cluster.faults import Decisive
@@ -58,7 +56,6 @@ def decided(whole: Whole) -> Counter[str]:
     return Counter({kind: int(read(f'dra_scheduler_outcomes_total{{outcome="{kind}"}}')) for kind in kinds})
 
 
-@pytest.mark.controlplane
 def test_many_nodes_at_once_take_one_plan_and_so_many_writes_for_each_pod_and_node(
     scene: Scene, proxy: Proxy, whole: Whole
 ) -> None:

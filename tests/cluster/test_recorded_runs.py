@@ -1,6 +1,6 @@
-"""Runs with faults, recorded by a scheduler at a real control plane, replay to the byte.
+"""Runs with faults, recorded by a scheduler, replay to the byte.
 
-Recordings of these runs are in `tests/recordings`, where they are replayed without a control plane.
+Recordings of these runs at a real control plane (`DRA_ON_SERVER=1`) are in `tests/recordings`.
 """
 
 import json
@@ -17,8 +17,6 @@ from dra_cluster.planning import Planning
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_scheduling.cycle.replay import replay
-
-pytestmark = pytest.mark.controlplane
 
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 
@@ -38,7 +36,7 @@ class Recorded:
         return {json.loads(line).get("result", "") for lines in self.files() for line in lines} - {""}
 
     def assert_replays(self) -> None:
-        self.operator.kill()
+        self.operator.terminate()
         found = [replay(lines) for lines in self.files()]
         assert [one.divergence for one in found] == [None] * len(found)
         assert all(one.decisions for one in found)
@@ -83,6 +81,7 @@ def test_a_node_claim_that_is_refused_at_first(planning: Planning, proxy: Proxy,
     recorded.assert_replays()
 
 
+@pytest.mark.controlplane
 def test_a_scheduler_that_is_killed_while_it_writes(world: World, proxy: Proxy, recorded: Recorded) -> None:
     hold = Hold()
     proxy.disturb(DECISION, hold.after())

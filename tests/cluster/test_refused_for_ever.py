@@ -4,13 +4,11 @@ import pytest
 
 from dra_builders import manifests
 from dra_cluster.admission import REASON, refused
-from dra_cluster.faults import Match
+from dra_cluster.faults import Match, answer
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.cycle.queue import backoff
-
-pytestmark = pytest.mark.controlplane
 
 TRIES = 4
 # Statuses say when something failed in whole seconds.
@@ -18,12 +16,14 @@ COARSE = 1.0
 WRITES_A_TRY = 12
 
 
+@pytest.mark.controlplane
 def test_a_pod_that_nobody_may_bind_neither_blocks_others_nor_floods_the_server(world: World, proxy: Proxy) -> None:
     world.gpu_node("n1", 1)
     world.gpu_template(world.gpu_class(extended=world.resource))
     with refused(world, "hopeless", "Binding"):
         world.pod("hopeless", limits={world.resource: 1})
         world.told("hopeless", "BindFailed", REASON)
+        world.pending("hopeless", REASON)
 
         world.pod("hopeful", manifests.from_template("gpu", "gpus"))
         world.bound("hopeful")
@@ -36,7 +36,7 @@ def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None
     world.gpu_node("n1", 1)
     world.gpu_class(extended=world.resource)
     tries = Match(method="POST", path=f"{world.namespace}/pods/hopeless/binding")
-    with refused(world, "hopeless", "Binding"):
+    with proxy.disturbed(tries, answer(403)):
         world.pod("hopeless", limits={world.resource: 1})
         wait_until(lambda: len(proxy.writes(tries)) >= TRIES, "some tries")
         moments = [one.moment for one in proxy.writes(tries)][:TRIES]
@@ -46,12 +46,3 @@ def test_retries_of_a_refused_pod_grow_apart(world: World, proxy: Proxy) -> None
     assert [pause >= backoff(tries) - COARSE for tries, pause in enumerate(pauses, start=1)] == [True] * len(pauses)
     assert len(writes) <= WRITES_A_TRY * TRIES
     assert world.bound("hopeless") == world.named("n1")
-
-
-def test_a_refused_pod_says_why_it_waits(world: World) -> None:
-    world.gpu_node("n1", 1)
-    world.gpu_class(extended=world.resource)
-    with refused(world, "hopeless", "Binding"):
-        world.pod("hopeless", limits={world.resource: 1})
-
-        world.pending("hopeless", REASON)

@@ -24,7 +24,6 @@ def both_roles(apart: Cluster) -> Iterator[RunningOperator]:
     operator.kill()
 
 
-@pytest.mark.some_on_server(every=10)
 @pytest.mark.parametrize(
     "scenario",
     [

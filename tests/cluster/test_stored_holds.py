@@ -28,7 +28,6 @@ def stored(world, node):
     return [hold["kind"] for hold in holds if hold.get("allocations")]
 
 
-@pytest.mark.controlplane
 def test_the_device_of_a_force_deleted_pod_stays_taken_over_a_restart(site, operator):
     node = site.gpu_node("n1", 1)
     site.gpu_template(site.gpu_class())

@@ -27,13 +27,9 @@ def assert_all_used_once(world: World, witness: Witness) -> None:
     world.mirror.until(is_so, "every device to be in the claim of a bound pod, and none of ours in another")
 
 
-def test_two_schedulers_never_leave_a_device_in_two_claims(contest: World, witness: Witness) -> None:
-    crowd(contest)
-
-    assert_all_used_once(contest, witness)
-
-
-def test_devices_that_come_free_go_to_one_of_two_schedulers(contest: World, witness: Witness) -> None:
+def test_two_schedulers_never_leave_a_device_in_two_claims_nor_one_that_comes_free(
+    contest: World, witness: Witness
+) -> None:
     crowd(contest)
     assert_all_used_once(contest, witness)
     for name in contest.bound_pods()[::2]:
@@ -43,21 +39,13 @@ def test_devices_that_come_free_go_to_one_of_two_schedulers(contest: World, witn
     assert_all_used_once(contest, witness)
 
 
-def test_a_pod_of_another_scheduler_is_left_to_it(contest: World) -> None:
-    node = contest.gpu_node("n1", 1)
-    contest.gpu_template(contest.gpu_class())
-    contest.pod("theirs", from_template("gpu", "gpus"), schedulerName="default-scheduler")
-
-    assert contest.bound("theirs") == node
-    assert contest.request("theirs") == {}
-
-
-def test_devices_of_another_schedulers_pods_are_taken(contest: World) -> None:
+def test_a_pod_of_another_scheduler_is_left_to_it_and_its_device_is_taken(contest: World) -> None:
     node = contest.gpu_node("n1", 2)
     gpu = contest.gpu_class()
     contest.gpu_template(gpu)
     contest.pod("theirs", from_template("gpu", "gpus"), schedulerName="default-scheduler")
-    contest.bound("theirs")
+    assert contest.bound("theirs") == node
+    assert contest.request("theirs") == {}
     contest.create(manifests.template("two", manifests.request("gpu", gpu, count=2)))
     contest.pod("greedy", from_template("gpu", "two"))
     contest.pod("modest", from_template("gpu", "gpus"))

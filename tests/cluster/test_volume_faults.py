@@ -1,4 +1,7 @@
-"""Errors, lost answers and kills at every write of a bind with volumes, and of its undo."""
+"""A lost answer at every write of a bind with volumes and of its undo, and a kill in each.
+
+The real server judges the write that is made again. `tests/binder/test_volumes.py` has every fault at every write.
+"""
 
 import math
 import os
@@ -30,19 +33,17 @@ UNDO = {
     "unreserve volume": Match(method="PATCH", path="/persistentvolumes/", body='"claimRef":null'),
     "deselect node": Match(method="PATCH", path="/persistentvolumeclaims/data", body='selected-node":null'),
 }
-KILLS = {"killed before": Hold.before, "killed after": Hold.after}
-# The other faults take the same paths in the binder; `tests/binder/test_volumes.py` has them all.
-DISTURBANCES = ("409", "500", "reset after applying", *KILLS)
+LOST, KILLED = "reset after applying", "killed after"
 
 
 @contextmanager
 def disturbed(proxy: Proxy, binder: RunningOperator, write: Match, fault: str) -> Iterator[None]:
     """Lets a write that the block causes meet a fault or a kill; ends when it has, with a binder running."""
     hold = Hold()
-    rule = proxy.disturb(write, KILLS[fault](hold) if fault in KILLS else FAULTS[fault])
+    rule = proxy.disturb(write, hold.after() if fault == KILLED else FAULTS[fault])
     yield
     rule.wait()
-    if fault in KILLS:
+    if fault == KILLED:
         hold.reached()
         binder.kill()
         hold.drop()
@@ -74,8 +75,7 @@ def create_pod(world: World) -> None:
     world.pod(POD, from_claim("gpu", "gpu"), volumes=mounts("cache", "data"))
 
 
-@pytest.mark.parametrize("fault", DISTURBANCES)
-@pytest.mark.parametrize("write", BIND)
+@pytest.mark.parametrize(("write", "fault"), [*((write, LOST) for write in BIND), ("reserve volume", KILLED)])
 @pytest.mark.usefixtures("node")
 def test_the_first_decision_is_carried_out(
     world: World, storage: Storage, proxy: Proxy, binder: RunningOperator, write: str, fault: str
@@ -92,8 +92,7 @@ def test_the_first_decision_is_carried_out(
     assert consumers(world.claim("gpu")) == [POD]
 
 
-@pytest.mark.parametrize("fault", DISTURBANCES)
-@pytest.mark.parametrize("write", UNDO)
+@pytest.mark.parametrize(("write", "fault"), [*((write, LOST) for write in UNDO), ("deselect node", KILLED)])
 @pytest.mark.usefixtures("node")
 def test_nothing_is_left_of_a_pod_that_is_deleted_while_it_waits(
     world: World, control_plane: ControlPlane, proxy: Proxy, binder: RunningOperator, write: str, fault: str

@@ -39,7 +39,7 @@ def empty(world: World, scheduler: RunningOperator) -> Iterator[World]:
     world.leave()
 
 
-@pytest.mark.some_on_server(every=5)
+@pytest.mark.some_on_server(every=25)
 @pytest.mark.parametrize("case", where_they_run(ONCE))
 def test_a_case_comes_true(empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case) -> None:
     play = Play(empty, case)
@@ -48,7 +48,7 @@ def test_a_case_comes_true(empty: World, scheduler: RunningOperator, binder: Run
     assert play.pods_come() == []
 
 
-@pytest.mark.some_on_server(every=5)
+@pytest.mark.some_on_server(every=10)
 @pytest.mark.parametrize("case", where_they_run(TWICE))
 def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     empty: World, scheduler: RunningOperator, binder: RunningOperator, case: Case

@@ -5,12 +5,12 @@ import pytest
 from dra_builders.manifests import from_template
 from dra_cluster.faults import Hold, Match, Rule, accept_and_mute, answer
 from dra_cluster.mirror import PODS
-from dra_cluster.operators import READY_SECONDS, Operators, RunningOperator
+from dra_cluster.operators import PRELOADED, READY_SECONDS, Operators, RunningOperator
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
-from dra_operating.processes import ALL_ROLES
+from dra_operating.processes import ALL_ROLES, hurried
 from dra_operator.watch.tuning import WATCH_SECONDS
 
 LIST_OF_PODS = Match(method="GET", path=r"^/api/v1/pods\?limit=")
@@ -18,9 +18,16 @@ WATCH_OF_PODS = Match(method="GET", path=r"^/api/v1/pods\?.*watch=true")
 
 
 @pytest.fixture
-def operator(replicas: Operators, ground: World) -> RunningOperator:
+def command() -> tuple[str, ...]:
+    return PRELOADED
+
+
+@pytest.fixture
+def operator(replicas: Operators, ground: World, command: tuple[str, ...]) -> RunningOperator:
     """It has bound a pod. No comparison with a list comes to the help of its watches."""
-    operator = replicas.add("watching", roles="scheduler,binder", account=ALL_ROLES, watch_silence_seconds="3600")
+    operator = replicas.add(
+        "watching", roles="scheduler,binder", account=ALL_ROLES, command=command, watch_silence_seconds="3600"
+    )
     operator.run()
     ground.gpu_node("n1", 2)
     ground.gpu_template(ground.gpu_class())
@@ -68,8 +75,9 @@ def test_a_time_in_which_a_kind_is_not_served(operator: RunningOperator, proxy: 
     assert_comes_back(ground)
 
 
+@pytest.mark.parametrize("command", [hurried("tuning", SILENT_SECONDS=8)], ids=["hurried"])
 def test_watches_that_are_open_and_silent(operator: RunningOperator, proxy: Proxy, ground: World) -> None:
-    assert proxy.freeze_watches() >= 7
+    wait_until(lambda: proxy.freeze_watches() >= 7, "open watches")
 
     assert_comes_back(ground)
 
