@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from dra_builders import manifests
+from dra_cases.command import dra
 from dra_controlplane.client import ApiClient, Json, path_of
 from dra_controlplane.installation import CRDS, DEFINITIONS, OPERATOR_NAMESPACE, ROOT, await_crds
 from dra_controlplane.server import ControlPlane, service_account_token
@@ -24,8 +25,7 @@ DRIVER = "gpu.example.com"
 QUEUES = "scheduling.run.ai/v2/queues"
 NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"
 BIND_REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
-# No kubelet makes a pod ready here.
-BY_HELM = documented("--create-namespace").replace(" --wait", "").strip()
+BY_HELM = documented("--take-ownership").strip()
 BY_KUBECTL = documented("dra install --image").strip()
 UNINSTALL = documented("dra uninstall")
 OURS = "-l app.kubernetes.io/part-of=dra-scheduler"
@@ -94,11 +94,11 @@ def learn_kinds(admin: Administrator) -> None:
     admin.run("kubectl apply -f manifests/samples/instancetypes/plain.yaml")
 
 
-def refusal_to_uninstall(admin: Administrator) -> str:
-    ended = admin.attempt(UNINSTALL)
-    assert ended.returncode == 2
-    assert not any("deletionTimestamp" in one["metadata"] for one in admin.api.items(DEFINITIONS))
-    return ended.stderr
+def refusal_to_uninstall(admin: Administrator, *words: str) -> str:
+    """Why it prints nothing that kubectl could delete."""
+    ended = dra("uninstall", f"--kubeconfig={admin.plane.kubeconfig}", *words)
+    assert (ended.code, ended.out) == (2, "")
+    return ended.err
 
 
 def uninstall_twice(admin: Administrator) -> None:
@@ -162,10 +162,8 @@ def test_helm_installs_and_upgrades_every_option_in_any_namespace(admin: Adminis
     assert api.get(QUEUES, "default-queue")["spec"] == edited["spec"]
 
 
-@pytest.mark.parametrize("upgrade", [documented("--take-ownership"), BY_KUBECTL], ids=["helm", "kubectl"])
-def test_an_upgrade_from_the_last_release_binds_the_pods_in_flight(
-    release: Path, admin: Administrator, upgrade: str
-) -> None:
+def upgrade_with_pods_in_flight(release: Path, admin: Administrator, upgrade: str) -> None:
+    """Installs the last release, and upgrades it between decisions and their binds."""
     api = admin.api
     admin.run(f"kubectl apply --server-side -f {release}/crds/ && kubectl apply -k {release}/manifests/base")
     await_crds(api)
@@ -179,7 +177,8 @@ def test_an_upgrade_from_the_last_release_binds_the_pods_in_flight(
     admin.run(upgrade)
     await_crds(api)
 
-    pods = (one["spec"]["template"]["spec"] for one in api.items("apps/v1/deployments"))
+    deployments = (one for one in api.items("apps/v1/deployments") if one["metadata"]["name"] != "dra-kwok")
+    pods = (one["spec"]["template"]["spec"] for one in deployments)
     assert [pod["containers"][0]["image"] for pod in pods] == [f"{REGISTRY}/dra-scheduler:{__version__}"] * 4
     assert len(api.items(DEFINITIONS)) == len(list(CRDS.glob("*.yaml")))
     with admin.replicas("scheduler", "binder"):
@@ -189,9 +188,11 @@ def test_an_upgrade_from_the_last_release_binds_the_pods_in_flight(
     assert len({one["status"]["allocation"]["devices"]["results"][0]["device"] for one in claims}) == 3
 
 
-def test_helm_uninstalls_and_the_nodes_can_be_kept(admin: Administrator) -> None:
+def test_helm_upgrades_the_last_release_and_uninstalls_and_the_nodes_can_be_kept(
+    release: Path, admin: Administrator
+) -> None:
     api = admin.api
-    admin.run(f"{BY_HELM} --set roles.kwok.enabled=true")
+    upgrade_with_pods_in_flight(release, admin, f"{BY_HELM} --set roles.kwok.enabled=true")
     learn_kinds(admin)
     with admin.replicas("nodeclaims", "kwok"):
         node = launch_node(api)
@@ -214,19 +215,22 @@ def test_helm_uninstalls_and_the_nodes_can_be_kept(admin: Administrator) -> None
     assert {"ownerReferences", "deletionTimestamp"}.isdisjoint(api.get("v1/nodes", node)["metadata"])
 
 
-def test_kubectl_uninstalls_only_once_the_nodes_are_removed(admin: Administrator) -> None:
+def test_kubectl_upgrades_the_last_release_and_uninstalls_only_once_the_nodes_are_removed(
+    release: Path, admin: Administrator
+) -> None:
     api, kwok = admin.api, "manifests/overlays/kwok"
-    admin.run(f"{BY_KUBECTL} && kubectl apply -f {kwok}/access.yaml -f {kwok}/kwok.yaml")
+    upgrade_with_pods_in_flight(release, admin, BY_KUBECTL)
+    admin.run(f"kubectl apply -f {kwok}/access.yaml -f {kwok}/kwok.yaml")
     learn_kinds(admin)
     with admin.replicas("nodeclaims", "kwok"):
         node = launch_node(api)
 
         assert "kubectl delete nodepools,nodeclaims --all" in refusal_to_uninstall(admin)
-        assert "NodeClaim machine" in admin.attempt("dra uninstall --without karpenter").stderr
+        assert "NodeClaim machine" in refusal_to_uninstall(admin, "--without", "karpenter")
         node_class = {"group": "karpenter.k8s.aws", "kind": "EC2NodeClass", "name": "default"}
         spec = {"template": {"spec": {"nodeClassRef": node_class, "requirements": []}}}
         api.create({"apiVersion": "karpenter.sh/v1", "kind": "NodePool", "metadata": {"name": "theirs"}, "spec": spec})
-        assert "by name and not with --all" in admin.attempt("dra uninstall").stderr
+        assert "by name and not with --all" in refusal_to_uninstall(admin)
 
         admin.run(documented("delete nodepools"))
     wait_until(lambda: not api.find("v1/nodes", node), "the node to go")
@@ -241,7 +245,9 @@ def test_the_crds_alone_are_uninstalled_unless_a_finalizer_would_hold_them(admin
     metadata = {"name": "held", "finalizers": ["example.com/hold"]}
     api.create({"apiVersion": "scheduling.run.ai/v2", "kind": "Queue", "metadata": metadata, "spec": {}})
 
-    assert "Queue held (example.com/hold)" in refusal_to_uninstall(admin)
+    ended = admin.attempt(UNINSTALL)
+    assert (ended.returncode, "Queue held (example.com/hold)" in ended.stderr) == (2, True)
+    assert not any("deletionTimestamp" in one["metadata"] for one in api.items(DEFINITIONS))
 
     admin.run("dra uninstall --without kai | kubectl delete -f -")
     assert {one["spec"]["group"] for one in api.items(DEFINITIONS)} == {"scheduling.run.ai", "kai.scheduler"}

@@ -14,12 +14,13 @@ from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.installation import await_crds
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
-from dra_manifests.administrator import Administrator
+from dra_manifests.administrator import Administrator, documented
 
 pytestmark = pytest.mark.controlplane
 
 QUEUE = "kai.scheduler/queue"
-HELM = "helm upgrade -i dra manifests/chart -n dra-scheduler-system --create-namespace --set tenants.enabled=true"
+# No kubelet makes a pod ready here.
+HELM = documented("--create-namespace").replace(" --wait", "").strip() + " --set tenants.enabled=true"
 HELM += ",queueReaders={tenants},defaultQueue.enabled=true,defaultQueue.resources.cpu.limit=0"
 NAMES = (f"object-{number}" for number in count())
 CONTAINERS = [manifests.container("main", limits={"cpu": "100m"})]
