@@ -10,7 +10,6 @@ from dra_cluster.scene import Scene
 from dra_cluster.whole import Whole
 from dra_cluster.world import World
 from dra_controlplane.client import Json
-from dra_controlplane.installation import KWOK, apply_rights
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 
 
@@ -19,7 +18,6 @@ def scene(apart: Cluster, site: World) -> Iterator[Scene]:
     """A pool without a node, and all roles at work with the gate."""
     if NODE_ALLOCATABLE not in apart.gates:
         pytest.skip("this Kubernetes does not know the gate")
-    apply_rights(apart.api, KWOK)
     whole = Whole(apart.operators, {"feature_gates": f"{NODE_ALLOCATABLE}=true"}, "to-come")
     whole.run()
     scene = Scene(site)
@@ -33,7 +31,6 @@ def cores(scene: Scene, count: int) -> Json:
     return scene.group("gpu", count, nodeAllocatableResources={"cpu": {"mapping": {"deviceMultiplier": "8"}}})
 
 
-@pytest.mark.controlplane
 def test_nodes_have_room_for_what_devices_take_of_them_besides_what_pods_request(scene: Scene) -> None:
     scene.open_pool()
     scene.machine("small", cores(scene, 2), capacity={"cpu": 8})

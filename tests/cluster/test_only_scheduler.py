@@ -39,7 +39,7 @@ def seen(plane: ControlPlane) -> Iterator[Mirror]:
 
 @pytest.fixture
 def processes(plane: ControlPlane) -> Iterator[Operators]:
-    with Proxy(plane.url, plane.ca, plane.folder / "proxy") as proxy, Operators(plane, proxy) as operators:
+    with Proxy(plane.url, plane.ca, plane.folder / "proxy") as proxy, Operators(plane, proxy, tls=True) as operators:
         yield operators
 
 

@@ -11,7 +11,7 @@ from dra_cluster.world import World
 from dra_controlplane.build import chosen_module
 from dra_controlplane.commands import CONTROLLERS, WITHOUT_KUBELETS
 from dra_controlplane.errors import ControlPlaneError
-from dra_controlplane.installation import DEVELOPMENT, install
+from dra_controlplane.installation import DEVELOPMENT, KWOK, apply_rights, install
 from dra_controlplane.server import ControlPlane
 
 GATES = {"DRAListTypeAttributes": True, "DRADeviceTaintRules": True, "TaintTolerationComparisonOperators": True}
@@ -40,6 +40,7 @@ def set_apart(plane: ControlPlane, gates: Mapping[str, bool]) -> Iterator[Cluste
     """Starts the control plane, which has these gates, and installs CRDs and rights."""
     with plane:
         install(plane.client(), DEVELOPMENT)
+        apply_rights(plane.client(), KWOK)
         with real_cluster(plane, gates) as cluster:
             yield cluster
 

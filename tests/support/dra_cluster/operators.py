@@ -218,7 +218,7 @@ class RunningOperator:
 class Operators:
     """All the processes of a session, so that none outlives it and every log can be shown.
 
-    They reach the proxy by TLS only if `tls` is set, since the handshakes are a quarter of the cost of a start.
+    With `tls` they start as in a cluster. Otherwise they take `Proxy.plain_url`, which is cheaper.
     """
 
     OPEN: ClassVar[list["Operators"]] = []

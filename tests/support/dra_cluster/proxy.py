@@ -14,6 +14,7 @@ from aiohttp import web
 from yarl import URL
 
 from dra_cluster.disturbances import Disturbances, Recorded
+from dra_cluster.faults import refusal
 from dra_controlplane.certificates import Authority
 
 START_SECONDS = 60.0
@@ -82,7 +83,10 @@ class Proxy(Disturbances):
 
     @property
     def plain_url(self) -> str:
-        """Where it answers without TLS. An operator opens a connection for each kind that it watches."""
+        """Where an operator starts at half the cost: without TLS, and refused when it asks which rights it has.
+
+        It then asks no further. The server still authorizes every request.
+        """
         return f"http://127.0.0.1:{self._plain_port}"
 
     def freeze_watches(self, path: str = "") -> int:
@@ -118,6 +122,8 @@ class Proxy(Disturbances):
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         path = str(request.rel_url)
+        if not request.secure and path.endswith("/selfsubjectaccessreviews"):
+            return refusal(403)
         exchange = _Passage(self._session, self._upstream, request, await request.read())
         rule = self.rule_for(request.method, path, exchange.body)
         if rule is None and request.method == "GET" and "watch" in request.rel_url.query:
