@@ -56,8 +56,9 @@ def held_resources(pod: Pod, of_claims: Claims = ()) -> HeldResources:
     if found is None:
         if len(_known) >= KEPT_RESULTS:
             _known.clear()
-        requests = _held(pod, of_claims, NO_AMOUNTS)
-        scored = _held(pod, of_claims, _defaults_when_placed(pod, requests))
+        total = _held(pod, of_claims, NO_AMOUNTS)
+        scored = with_overhead(_held(pod, of_claims, _defaults_when_placed(pod, total)), pod)
+        requests = with_overhead(total, pod)
         found = _known[key] = HeldResources(requests, _surplus(scored, requests))
     return found
 
@@ -71,8 +72,8 @@ def incoming_surplus(pod: Pod, requests: Resources) -> tuple[int, int]:
     return _surplus(with_overhead(total, pod), requests)
 
 
-def _held(pod: Pod, of_claims: Claims, defaults: Amounts) -> Resources:
-    """Return the largest of the requested, allocated and actual totals, for each resource.
+def _held(pod: Pod, of_claims: Claims, defaults: Amounts) -> dict[str, int]:
+    """Return the largest of the requested, allocated and actual totals, for each resource, in nano units.
 
     A resize that kubelet calls infeasible will never happen, so its requests do not count; a deferred one holds room.
     `defaults` stand in for requests that a container lacks.
@@ -85,19 +86,14 @@ def _held(pod: Pod, of_claims: Claims, defaults: Amounts) -> Resources:
         if pod_level and pod.status.resources is not None:
             largest = _largest({} if is_infeasible else pod_level, *_reported_for_pod(pod))
             pod_level = {name: nano for name, nano in largest.items() if is_pod_level(name)}
-    return with_overhead(total | pod_level, pod)
+    return total | pod_level
 
 
-def _defaults_when_placed(pod: Pod, requests: Resources) -> Amounts:
+def _defaults_when_placed(pod: Pod, held: Mapping[str, int]) -> Amounts:
     if not pod_level_requests(pod):
         return SCORING_DEFAULTS
-    # With pod-level requests, kube-scheduler fills in only what is named nowhere in the pod, not even with zero.
-    named = {
-        *requests.amounts,
-        *taken_by_containers(pod, container_requests),
-        *pod_level_requests(pod),
-        *pod.spec.overhead,
-    }
+    # With pod-level requests, kube-scheduler fills in only what the pod does not hold, not even with zero.
+    named = {*held, *pod.spec.overhead}
     return {name: amount for name, amount in SCORING_DEFAULTS.items() if name not in named}
 
 

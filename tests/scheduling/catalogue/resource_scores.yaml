@@ -55,3 +55,14 @@ cases:
     z: {runs: b, cpu: null, memory: null, spec: {resources: {requests: {cpu: 2}}}}
   pod: *nothing
   scores: {a: 75, b: 65}
+- name: a pod-level request that an infeasible resize has voided gets the default
+  nodes: {a: {cpu: 4, memory: 1000Mi}, b: {cpu: 4, memory: 1000Mi}}
+  pods:
+    x:
+      runs: a
+      cpu: null
+      memory: null
+      spec: {resources: {requests: {cpu: 5}}}
+      status: {resources: {}, conditions: [{type: PodResizePending, status: "True", reason: Infeasible}]}
+  pod: *nothing
+  scores: {a: 88, b: 100}
