@@ -39,6 +39,7 @@ def ask(words):
         except Exception as error:
             code = repr(error)
     gc.collect()
+    gc.freeze()
     return {"code": code, "out": out.getvalue(), "err": err.getvalue()}
 
 def pending(answer):
