@@ -52,7 +52,9 @@ def apart() -> Iterator[Cluster]:
         composite = {} if gates is GATES else {"CompositePodGroup": True}
         apis = (group_api(), COMPOSITE_API) if composite else (group_api(),)
         flags = (*FLAGS, *(f"--runtime-config={one}=true" for one in apis))
-        profile = replace(WITHOUT_KUBELETS, controllers=f"{CONTROLLERS},disruption-controller")
+        # Without the last, a deleted PodGroup keeps its finalizer, and its claims keep their devices.
+        controllers = f"{CONTROLLERS},disruption-controller,podgroup-protection-controller"
+        profile = replace(WITHOUT_KUBELETS, controllers=controllers)
         plane = ControlPlane(feature_gates=gates | GROUP_GATES | composite, apiserver_flags=flags, profile=profile)
     except ControlPlaneError as error:
         pytest.fail(str(error), pytrace=False)
