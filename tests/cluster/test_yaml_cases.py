@@ -17,16 +17,21 @@ SWITCHED = [case for case in CASES if case.expectation.feature_gates]
 ONCE = [case for case in CASES if case not in SWITCHED and not case.expectation.again]
 TWICE = [case for case in CASES if case not in SWITCHED and case.expectation.again]
 STORAGE = {"PersistentVolume", "PersistentVolumeClaim", "StorageClass"}
+CHANGING_ALLOCATIONS = {"DRADeviceCompatibilityGroups", "DRAOptionalNodeOperations"}
 
 
 def where_they_run(chosen: list[Case]) -> list:
-    """Only the real server has a controller for volumes, and admission that gives a pod its overhead."""
+    """Only the real server has a controller for volumes, gives a pod its overhead, and validates an allocation."""
 
     def needs_server(body) -> bool:
         return body["kind"] in STORAGE or (body["kind"] == "Pod" and "overhead" in body["spec"])
 
-    real = pytest.mark.controlplane
-    return [pytest.param(one, id=one.name, marks=[real] * any(map(needs_server, one.objects))) for one in chosen]
+    def is_real(case: Case) -> bool:
+        return any(map(needs_server, case.objects)) or not CHANGING_ALLOCATIONS.isdisjoint(
+            case.expectation.feature_gates
+        )
+
+    return [pytest.param(one, id=one.name, marks=[pytest.mark.controlplane] * is_real(one)) for one in chosen]
 
 
 @pytest.fixture
@@ -56,8 +61,7 @@ def test_a_case_comes_true_once_more_when_its_pods_have_ended(
     comes_true_twice(empty, case, scheduler, binder)
 
 
-@pytest.mark.controlplane
-@pytest.mark.parametrize("case", SWITCHED, ids=[case.name for case in SWITCHED])
+@pytest.mark.parametrize("case", where_they_run(SWITCHED))
 def test_a_case_with_gates_of_its_own_comes_true_where_they_are_on(apart: Cluster, site: World, case: Case) -> None:
     if not case.expectation.feature_gates.keys() <= apart.gates.keys():
         pytest.skip("this Kubernetes does not know the gate")
