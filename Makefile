@@ -10,8 +10,8 @@ TOOLS := PYTHONPATH=$(CURDIR)/tests/support:$(CURDIR)/tests/tools
 # What ruff reads. A scratch file beside these is its owner's business.
 OURS := scheduling binder operator tests docs manifests README.md CONTRIBUTING.md CHANGELOG.md pyproject.toml
 SAMPLE := $(if $(FULL),,--sample)
-# Control planes side by side: one more than there are cores, because their tests mostly wait.
-SERVERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
+# Control planes side by side: two more than there are cores, because their tests mostly wait.
+SERVERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
 TEST = $(TOOLS) exec $(PY) -m dra_test --servers $(SERVERS) $(SAMPLE)
 # Tests start the operator hundreds of times. Without cached bytecode, each start compiles all of it.
 unexport PYTHONDONTWRITEBYTECODE
@@ -52,7 +52,7 @@ test: announce-build sync ## run test-unit and test-server (FULL=1: also further
 test-unit: sync ## run the tests that need neither an API server nor Go, on all cores
 	@$(TEST) --half unit $(PYTEST_ARGS)
 
-test-server: sync ## run the tests on the real API server and against Kubernetes' code, which are built once (SERVERS=3)
+test-server: sync ## run the tests on the real API server and against Kubernetes' code, which are built once (SERVERS=4)
 	@$(TEST) --half server $(PYTEST_ARGS)
 
 verify: sync ## run all long suites, for hours, and go on where the last run stopped (ONLY="oracle soak"; AGAIN=1 repeats them)
