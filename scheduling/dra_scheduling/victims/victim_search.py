@@ -172,7 +172,17 @@ class VictimSearch:
             return bound.shortage()
         # Before a whole job goes, elastic gangs may lose other members than their youngest.
         other = self._among(search, units, nodes, least)
-        return min((one for one in (found, other) if isinstance(one, Victims)), key=lambda one: one.cost, default=other)
+        solutions = [one for one in (found, other) if isinstance(one, Victims)]
+        if not solutions:
+            return other
+        best = min(solutions, key=lambda one: one.cost)
+        # Among all units, the search can miss that a gang's surplus does in place of the gang.
+        for gang in [unit for unit in best.units if unit.is_gang]:
+            fewer = _with_surplus_for(gang, best.units, units)
+            if fewer and not self._trials.is_spent and not search.unmet_bound(counted_units(self._occupants, fewer)):
+                other = self._among(search, fewer, nodes, least)
+                best = other if isinstance(other, Victims) and other.cost < best.cost else best
+        return best
 
     def _among(self, search: DomainSearch, units: list[Unit], nodes: Domain, least: Cost) -> Victims | Refusal:
         if bound := search.unmet_bound(units):
@@ -296,3 +306,12 @@ class VictimSearch:
                 place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
                 message += f"; pods that stay on {place}: {in_short(staying, SHOWN)}"
         return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched)
+
+
+def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:
+    """Return the chosen units with the gang's surplus in its place; none if it has no substitutes."""
+    surplus = {unit for unit in units if unit.is_surplus and unit.job.key == gang.job.key}
+    if not any(unit.is_substitute for unit in surplus):
+        return []
+    kept = surplus.union(chosen) - {gang}
+    return [unit for unit in units if unit in kept]

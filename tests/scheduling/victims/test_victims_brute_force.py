@@ -86,3 +86,7 @@ def test_victims_are_always_allowed_and_irreducible_and_nearly_always_minimal() 
     assert min(features.values()) >= WORLDS // 75
     assert found["minimal"] > WORLDS // 3
     assert found["minimal"] >= 0.95 * (found["minimal"] + found["irreducible"] + found["missed"])
+
+
+def test_a_gang_stays_if_one_of_its_older_members_makes_room_beside_other_victims() -> None:
+    assert verdict_on(684, Counter()) == "minimal"
