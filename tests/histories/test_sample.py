@@ -7,7 +7,7 @@ from dra_histories.checker import events as ev
 from dra_histories.failures import judged
 from dra_histories.plans import KINDS, VERBS, random_plan
 
-SEEDS = range(sample_size(120, every=3))
+SEEDS = range(sample_size(120))
 
 
 def test_the_invariants_hold_in_histories_of_every_kind_of_workload_step_and_eviction():

@@ -80,7 +80,7 @@ def new_nodes(world: Json) -> list[Json]:
     ]
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_feasible_nodes_and_planned_nodes_are_those_of_the_model(seed: int) -> None:
     random = Random(seed)
@@ -104,7 +104,7 @@ def test_feasible_nodes_and_planned_nodes_are_those_of_the_model(seed: int) -> N
             assert bool(plan(cluster, [pod]).created) == helps, pod.key
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_what_if_moves_pods_only_where_the_model_lets_them(seed: int) -> None:
     world = random_world(Random(seed), nodes=4)

@@ -1,4 +1,4 @@
-"""A few seeds of the soak, by its command; `make soak` plays more."""
+"""About a minute of the soak, by its command; `make soak` plays more."""
 
 import os
 import re
@@ -22,13 +22,13 @@ def soak(*words: object, **variables: str) -> subprocess.CompletedProcess:
     return subprocess.run(command, env=ENVIRONMENT | variables, capture_output=True, text=True, check=False)
 
 
-@pytest.mark.sampled
-@pytest.mark.parametrize(("first", "seeds"), [(0, 3), (3, 3), (6, 4)])
-def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int, seeds: int) -> None:
-    done = soak("--first", first, "--seeds", seeds)
+@pytest.mark.sampled(every=2)
+@pytest.mark.parametrize("first", [0, 5])
+def test_the_invariants_hold_in_seeds_in_which_things_happen(first: int) -> None:
+    done = soak("--first", first, "--seeds", 5)
 
     assert done.returncode == 0, done.stdout + done.stderr
-    assert f"0 of {seeds} seeds fail" in done.stdout
+    assert "0 of 5 seeds fail" in done.stdout
     for name in ("binds", "evictions", "machines", "kill", "pause"):
         assert re.search(rf"\b[1-9][\d,]* {name}", done.stdout), name
 

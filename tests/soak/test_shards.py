@@ -97,7 +97,6 @@ def test_each_shard_places_its_pods_on_its_nodes_and_keeps_nothing_of_the_others
     site_of().run(story)
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("supply", ["devices", "counters"])
 def test_devices_that_all_shards_reach_are_given_once_and_all_of_them(supply, seed) -> None:

@@ -11,7 +11,6 @@ import pytest
 from dra_builders import manifests
 from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
-from dra_cases.sampling import sample_size
 from dra_kube.api import Json
 from dra_scheduling.allocation.allocator import allocate, fulfil
 from dra_scheduling.allocation.claim_query import ClaimQuery
@@ -223,7 +222,7 @@ def test_no_other_choice_spans_fewer_numa_nodes_or_fits_one_root_when_this_one_d
     def span(words: tuple[str, ...]) -> tuple[bool, int]:
         return len({word[0] for word in words}) > 1, len({word[1] for word in words})
 
-    for seed in range(sample_size(200)):
+    for seed in range(200):
         dice = Random(seed)
         case, count = random_node(dice), dice.randint(2, 5)
         words = case["gpus"].split()

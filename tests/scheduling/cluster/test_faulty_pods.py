@@ -84,7 +84,6 @@ def test_faults_are_named_in_any_order_of_arrival(name):
         assert named(cluster_of(Random(seed).sample(objects, len(objects)))) == expected
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(20))
 def test_after_any_changes_the_faults_are_those_of_a_new_cluster_and_watchers_know_them(seed):
     dice, there, seen = Random(seed), latest(*OBJECTS), {}

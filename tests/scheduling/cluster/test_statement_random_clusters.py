@@ -36,7 +36,7 @@ def seen_of(cluster: Cluster) -> tuple[object, ...]:
     return state_of(cluster), orders_of(cluster), answers_of(cluster), plan(cluster, cluster.pending())
 
 
-@settings(max_examples=sample_size(120), deadline=None)
+@settings(max_examples=sample_size(120, every=6), deadline=None)
 @given(seeds, operations, st.integers(1, 13))
 def test_a_statement_that_is_left_leaves_the_cluster_as_a_fresh_one(
     seed: int, done: list[Operation], pace: int
@@ -58,7 +58,7 @@ def test_a_statement_that_is_left_leaves_the_cluster_as_a_fresh_one(
     assert events_of_emptying(cluster) == events_of_emptying(living_cluster(seed))
 
 
-@settings(max_examples=sample_size(60), deadline=None)
+@settings(max_examples=sample_size(60, every=6), deadline=None)
 @given(seeds, operations, operations)
 def test_a_rollback_leaves_what_was_done_before_its_checkpoint(
     seed: int, kept: list[Operation], done: list[Operation]

@@ -254,7 +254,7 @@ def live(seed: int, steps: int) -> None:
         assert (awake.requests, awake.victims) == (world.requests, world.victims)
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(4))
 def test_a_turn_for_every_job_would_start_and_evict_no_more(seed: int) -> None:
     live(seed, steps=15)

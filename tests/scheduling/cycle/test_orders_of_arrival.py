@@ -50,7 +50,7 @@ def is_served(objects: Sequence[KubernetesObject]) -> bool:
 
 @pytest.mark.parametrize("world", WORLDS)
 def test_a_pod_is_served_in_whatever_order_objects_are_seen(world: str) -> None:
-    orders = shuffled(list(itertools.permutations(WORLDS[world])))[: sample_size(MOST_ORDERS)]
+    orders = shuffled(list(itertools.permutations(WORLDS[world])))[: sample_size(MOST_ORDERS, every=6)]
 
     left = [order for order in orders if not is_served(order)]
 

@@ -27,7 +27,7 @@ def eventful(seed: int, most_lines: int = 10**9) -> list[list[bytes]]:
     return world.sink.files
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(8))
 def test_an_eventful_run_is_replayed_to_the_byte(seed: int) -> None:
     (lines,) = eventful(seed)
@@ -38,7 +38,7 @@ def test_an_eventful_run_is_replayed_to_the_byte(seed: int) -> None:
     assert found.decisions == TURNS
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("seed", range(4))
 def test_a_run_is_replayed_from_wherever_a_file_begins(seed: int) -> None:
     files = eventful(seed, most_lines=25)

@@ -172,7 +172,6 @@ def test_nodes_come_in_order_and_those_that_lost_a_shared_device_in_between_not_
     assert list(nodes.ranking.in_order(nodes.changes, nodes.evaluate)) == ["n3", "n2"]
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(10))
 def test_the_summary_after_changes_and_trials_is_that_of_a_fresh_ranking(seed: int) -> None:
     dice, late = Random(seed), Unknown(refused("late").refusal)

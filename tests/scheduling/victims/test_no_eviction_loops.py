@@ -34,7 +34,7 @@ def cycle(world: VictimWorld, pods: Json) -> list[str]:
     return victims
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(WORLDS))
 def test_evictions_come_to_an_end_and_none_is_in_vain(seed: int) -> None:
     random = Random(seed)

@@ -140,7 +140,7 @@ class History:
                 self.check()
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(int(os.environ.get("HISTORIES", "25"))))
 def test_nothing_is_given_twice_and_a_restart_finds_nothing_left_to_do(seed: int) -> None:
     one = History(seed)

@@ -6,13 +6,12 @@ from random import Random
 
 from dra_cases.gpu_clusters import gpus, objects_of
 from dra_cases.invariants import shuffled
-from dra_cases.sampling import sample_size
 from dra_cases.victim_oracle import OWN, Pods, RandomCluster, VictimOracle
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.victims.settings import EvictionSettings
 
-WORLDS = int(os.environ.get("DRA_VICTIM_WORLDS") or sample_size(150, every=2))
+WORLDS = int(os.environ.get("DRA_VICTIM_WORLDS", "150"))
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(consolidation=False))
 
 

@@ -7,7 +7,6 @@ from msgspec.structs import replace
 
 from dra_cases.command import as_list, dra
 from dra_cases.replays import HOUR, gpu_class, gpu_node, machine, node_pool, nodes, objects_of, runs, table, team
-from dra_cases.sampling import sample_size
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.victims.settings import EvictionSettings
@@ -107,8 +106,7 @@ def test_a_job_that_never_gets_to_a_checkpoint_is_given_up(replay):
     assert run["jobs"]["gang"]["reason"] == "it was stopped 100 times in a row before it had saved any work"
 
 
-# The first two seeds have all the settings.
-@pytest.mark.parametrize("seed", range(sample_size(4, every=2)))
+@pytest.mark.parametrize("seed", range(4))
 def test_all_allocated_time_is_accounted_for_and_no_failed_gpu_is_given_out(seed):
     chance = random.Random(seed)
     rows = [

@@ -72,7 +72,7 @@ def strays(loop: SimulatedCluster) -> dict[str, str]:
     return found
 
 
-@pytest.mark.sampled
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_planned_pod_is_bound_to_the_node_that_was_made_for_it(seed: int) -> None:
     random = Random(seed)

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import settings
 
 PROFILE = "sample"
-EVERY = 6
+EVERY = 3
 
 
 def sample_size(count: int, every: int = EVERY) -> int:
@@ -22,6 +22,6 @@ def beyond_the_sample(items: Sequence[pytest.Item]) -> Iterator[pytest.Item]:
     for item in items:
         if mark := item.get_closest_marker("sampled"):
             test = item.nodeid.partition("[")[0]
-            if cases[test] % mark.kwargs.get("every", EVERY):
+            if cases[test] % mark.kwargs["every"]:
                 yield item
             cases[test] += 1

@@ -45,7 +45,6 @@ def replicas():
         one.lead(is_leading=False)
 
 
-@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("seed", range(10))
 async def test_steady_use_is_counted_exactly_through_failed_writes_and_changes_of_leader(replicas, seed):
     (api, leader, standby), chance, now = replicas, random.Random(seed), 1000
