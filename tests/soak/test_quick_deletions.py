@@ -135,6 +135,30 @@ def test_a_device_whose_release_was_seen_before_the_end_of_its_pod_is_free_at_on
     ChurnSite().run(story)
 
 
+@pytest.mark.parametrize("asks", ASKS)
+@pytest.mark.parametrize(("last_seen", "has_run"), [("pending", True), ("bound", True), ("bound", False)])
+def test_a_forced_deletion_has_its_cool_down_if_the_watch_of_pods_missed_the_start(
+    asks: str, last_seen: str, *, has_run: bool
+) -> None:
+    async def story(site: ChurnSite) -> None:
+        if last_seen == "pending":
+            at_first_claim_write(site.binder, lambda: site.scheduler.hold_back("pods", 5))
+        site.add("p", asks)
+        await asyncio.sleep(0.6)
+        site.add("q")
+        await site.binds("p", within=1)
+        if last_seen == "bound":
+            site.scheduler.hold_back("pods", 4)
+        if has_run:
+            site.start_pod("p")
+        site.delete("p")
+        await asyncio.sleep(8)
+        assert site.bound() == (set() if has_run else {"q"})
+        await site.binds("q", within=30)
+
+    ChurnSite().run(story)
+
+
 @pytest.mark.parametrize(("asks", "seconds"), [("template", 3), ("extended", 32), ("shared", 32)])
 def test_a_bind_that_never_began_keeps_its_device_until_its_claim_goes_or_for_the_cool_down(
     asks: str, seconds: float

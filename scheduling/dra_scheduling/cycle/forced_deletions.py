@@ -3,8 +3,8 @@
 kubelet reports that a pod's containers have stopped before it removes the pod. A pod that vanishes without that report
 may still be running, although the claim controller deallocates its claims at once.
 
-Pods and claims have separate watches. If a claim is seen to drop a pod that is still running, its devices are held
-until the pod's own events show which kind of deletion it was.
+Pods and claims have separate watches. If a claim is seen to drop a bound pod that has not finished, its devices are
+held until the pod's own events show which kind of deletion it was. Even its start may be among those.
 """
 
 from collections.abc import Mapping
@@ -18,6 +18,7 @@ from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
@@ -87,12 +88,17 @@ class CooldownHolds(LoopPart):
         """Observe a change of an object before the cluster does; None stands for no object."""
         if self._seconds and isinstance(before, ResourceClaim):
             return self._claim_changed(before, after if isinstance(after, ResourceClaim) else None, now)
+        if self._seconds and isinstance(before, BindRequest) and after is None:
+            # It is collected with its pod, and may be all that says that the pod was bound.
+            pod = self._cluster.pod(before.pod_key)
+            unseen = None if pod is None or pod.spec.node_name else self._of_user(pod.key, before.pod_uid, now)
+            return ClusterEvent.NOTHING if unseen is None else self._hold(unseen)
         if not self._seconds or not isinstance(before, Pod):
             return ClusterEvent.NOTHING
         uid = before.metadata.uid
         if not isinstance(after, Pod) or after.metadata.uid != uid:
             return self._pod_removed(before, now)
-        return self._release(uid) if self._book and not after.has_running_containers else ClusterEvent.NOTHING
+        return self._release(uid) if self._book and after.is_finished else ClusterEvent.NOTHING
 
     def explained(self, outcome: Outcome) -> Outcome:
         """Return the outcome with the next cool-down that ends on a node where the pod lacks free devices."""
@@ -131,10 +137,7 @@ class CooldownHolds(LoopPart):
         for user in before.status.reserved_for:
             if user.uid in staying:
                 continue
-            known = self._get(user.uid)
-            pod = self._cluster.pod(ObjectKey(before.metadata.namespace, user.name))
-            if known is None and pod is not None and pod.metadata.uid == user.uid and pod.has_running_containers:
-                known = self._started(pod, now)
+            known = self._of_user(ObjectKey(before.metadata.namespace, user.name), user.uid, now)
             members = self.members_of(ObjectKey(before.metadata.namespace, user.name)) if user.is_group else []
             for one in members if known is None else [known]:
                 wake |= self._hold(replace(one, allocations={**one.allocations, holder_of(before): allocation}))
@@ -155,11 +158,16 @@ class CooldownHolds(LoopPart):
             allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)
             self._hold(replace(one, allocations=allocations))
 
+    def _of_user(self, key: ObjectKey, uid: str, now: float) -> PodCooldown | None:
+        """Return the cool-down that the pod has, or a new one if it may be running."""
+        known, pod = self._get(uid), self._cluster.pod(key)
+        if known is not None or pod is None or pod.metadata.uid != uid or pod.is_finished:
+            return known
+        return self._started(pod, now) if self._cluster.placements.bound_node(pod) else None
+
     def _started(self, pod: Pod, now: float) -> PodCooldown:
-        group = pod.spec.scheduling_group.pod_group_name
-        return PodCooldown(
-            uid=pod.metadata.uid, pod=pod.key, node=pod.spec.node_name, until=now + self._seconds, group=group
-        )
+        node, group = self._cluster.placements.bound_node(pod), pod.spec.scheduling_group.pod_group_name
+        return PodCooldown(uid=pod.metadata.uid, pod=pod.key, node=node, until=now + self._seconds, group=group)
 
     def _get(self, uid: str) -> PodCooldown | None:
         hold = self._book.get(hold_key(COOLDOWN, uid))

@@ -51,11 +51,16 @@ FORCED: dict[str, tuple[Event, ...]] = {
     "claim deleted": (ObjectRemoved(HELD), ObjectRemoved(RUNNING)),
     "claim replaced": (ObjectRemoved(RUNNING), ObjectChanged(replace(FREE, metadata=replace(FREE.metadata, uid="2")))),
     "pod replaced": (ObjectChanged(replace(old(), metadata=replace(RUNNING.metadata, uid="2"))), ObjectChanged(FREE)),
+    "start seen late": (
+        *(ObjectChanged(one) for one in (old(), FREE, INITIALIZING, old(), RUNNING)),
+        ObjectRemoved(RUNNING),
+    ),
     "init container": (ObjectChanged(INITIALIZING), ObjectRemoved(INITIALIZING), ObjectChanged(FREE)),
 }
 ORDINARY: dict[str, tuple[Event, ...]] = {
     "pod first": (ObjectChanged(STOPPED), ObjectRemoved(STOPPED), ObjectChanged(FREE)),
-    "claim first": (ObjectChanged(FREE), ObjectChanged(STOPPED)),
+    "claim first": (ObjectChanged(FREE), ObjectChanged(STOPPED), ObjectRemoved(STOPPED)),
+    "never started": (ObjectChanged(old()), ObjectChanged(FREE), ObjectRemoved(old())),
     "finished": (ObjectChanged(FREE), ObjectChanged(old(phase="Failed", containerStatuses=RUNS))),
     "no kubelet": (ObjectChanged(old(phase="Running")), ObjectRemoved(old(phase="Running")), ObjectChanged(FREE)),
 }
