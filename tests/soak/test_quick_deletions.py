@@ -159,6 +159,28 @@ def test_a_forced_deletion_has_its_cool_down_if_the_watch_of_pods_missed_the_sta
     ChurnSite().run(story)
 
 
+@pytest.mark.parametrize("asks", ASKS)
+def test_a_forced_deletion_has_its_cool_down_if_only_the_watch_of_claims_is_up_to_date(asks: str) -> None:
+    async def story(site: ChurnSite) -> None:
+        def fall_behind() -> None:
+            site.scheduler.hold_back("pods", 5)
+            site.scheduler.hold_back("bindrequests", 4)
+
+        site.put_pod("q", 1, 0, {}, {"nodeSelector": {"open": "yes"}})
+        await asyncio.sleep(1)
+        at_first_claim_write(site.binder, fall_behind)
+        site.add("p", asks)
+        await site.binds("p", within=1.5)
+        site.stored.patch(site.stored.get("Node", "", "node"), {"metadata": {"labels": {"open": "yes"}}})
+        site.start_pod("p")
+        site.delete("p")
+        await asyncio.sleep(10)
+        assert site.bound() == set()
+        await site.binds("q", within=30)
+
+    ChurnSite().run(story)
+
+
 @pytest.mark.parametrize(("asks", "seconds"), [("template", 3), ("extended", 32), ("shared", 32)])
 def test_a_bind_that_never_began_keeps_its_device_until_its_claim_goes_or_for_the_cool_down(
     asks: str, seconds: float

@@ -3,8 +3,8 @@
 kubelet reports that a pod's containers have stopped before it removes the pod. A pod that vanishes without that report
 may still be running, although the claim controller deallocates its claims at once.
 
-Pods and claims have separate watches. If a claim is seen to drop a bound pod that has not finished, its devices are
-held until the pod's own events show which kind of deletion it was. Even its start may be among those.
+Pods and claims have separate watches. If a claim is seen to drop a pod that may be running, its devices are held until
+the pod's own events show which kind of deletion it was. Even its Binding and its start may be among those.
 """
 
 from collections.abc import Mapping
@@ -18,8 +18,8 @@ from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference
 from dra_scheduling.model.holds import COOLDOWN, Hold, hold_key
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -88,11 +88,8 @@ class CooldownHolds(LoopPart):
         """Observe a change of an object before the cluster does; None stands for no object."""
         if self._seconds and isinstance(before, ResourceClaim):
             return self._claim_changed(before, after if isinstance(after, ResourceClaim) else None, now)
-        if self._seconds and isinstance(before, BindRequest) and after is None:
-            # It is collected with its pod, and may be all that says that the pod was bound.
-            pod = self._cluster.pod(before.pod_key)
-            unseen = None if pod is None or pod.spec.node_name else self._of_user(pod.key, before.pod_uid, now)
-            return ClusterEvent.NOTHING if unseen is None else self._hold(unseen)
+        if self._seconds and isinstance(before, BindRequest):
+            return self._request_changed(before, after if isinstance(after, BindRequest) else None, now)
         if not self._seconds or not isinstance(before, Pod):
             return ClusterEvent.NOTHING
         uid = before.metadata.uid
@@ -127,7 +124,7 @@ class CooldownHolds(LoopPart):
             return self._release(pod.metadata.uid)
         known = self._get(pod.metadata.uid)
         allocations = {} if known is None else known.allocations
-        return self._hold(replace(self._started(pod, now), is_gone=True, allocations=allocations))
+        return self._hold(replace(self._started(pod, pod.spec.node_name, now), is_gone=True, allocations=allocations))
 
     def _claim_changed(self, before: ResourceClaim, after: ResourceClaim | None, now: float) -> ClusterEvent:
         allocation, wake = before.status.allocation, ClusterEvent.NOTHING
@@ -137,9 +134,7 @@ class CooldownHolds(LoopPart):
         for user in before.status.reserved_for:
             if user.uid in staying:
                 continue
-            known = self._of_user(ObjectKey(before.metadata.namespace, user.name), user.uid, now)
-            members = self.members_of(ObjectKey(before.metadata.namespace, user.name)) if user.is_group else []
-            for one in members if known is None else [known]:
+            for one in self._of_user(user, ObjectKey(before.metadata.namespace, user.name), now):
                 wake |= self._hold(replace(one, allocations={**one.allocations, holder_of(before): allocation}))
         if self._book and (after is None or after.status.allocation != allocation):
             self._detach_shares(holder_of(before), allocation)
@@ -158,15 +153,39 @@ class CooldownHolds(LoopPart):
             allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)
             self._hold(replace(one, allocations=allocations))
 
-    def _of_user(self, key: ObjectKey, uid: str, now: float) -> PodCooldown | None:
-        """Return the cool-down that the pod has, or a new one if it may be running."""
-        known, pod = self._get(uid), self._cluster.pod(key)
-        if known is not None or pod is None or pod.metadata.uid != uid or pod.is_finished:
-            return known
-        return self._started(pod, now) if self._cluster.placements.bound_node(pod) else None
+    def _request_changed(self, before: BindRequest, after: BindRequest | None, now: float) -> ClusterEvent:
+        """Follow the bind of a pod that is not seen bound."""
+        pod = self._cluster.pod(before.pod_key)
+        if pod is None or pod.spec.node_name or pod.metadata.uid != before.pod_uid:
+            return ClusterEvent.NOTHING
+        if after is not None:
+            # The claim has dropped the pod because the bind was undone.
+            return self._release(before.pod_uid) if after.phase == FAILED else ClusterEvent.NOTHING
+        has_devices = before.spec.resource_claim_allocations or before.spec.extended_resource_claim_allocation
+        if before.phase != SUCCEEDED or not has_devices:
+            return ClusterEvent.NOTHING
+        # It is collected with its pod, and nothing else says that the pod was bound.
+        return self._hold(self._get(before.pod_uid) or self._started(pod, before.spec.selected_node, now))
 
-    def _started(self, pod: Pod, now: float) -> PodCooldown:
-        node, group = self._cluster.placements.bound_node(pod), pod.spec.scheduling_group.pod_group_name
+    def _of_user(self, user: ResourceClaimConsumerReference, key: ObjectKey, now: float) -> list[PodCooldown]:
+        """Return the cool-downs of a claim's pod or group, with new ones for the pods that may be running."""
+        cluster = self._cluster
+        if user.is_group:
+            known = self.members_of(key)
+            pods = [cluster.pod(one) for one in sorted(cluster.jobs.kubernetes.members_of(key))]
+        else:
+            known = [held] if (held := self._get(user.uid)) else []
+            pods = [pod] if (pod := cluster.pod(key)) and pod.metadata.uid == user.uid else []
+        new = (one for one in pods if one and not one.is_finished and self._get(one.metadata.uid) is None)
+        return [*known, *(self._started(one, node, now) for one in new if (node := self._node_of(one)))]
+
+    def _node_of(self, pod: Pod) -> str:
+        """Return where the pod is bound, or may be by now."""
+        requests = (one for one in self._cluster.placements.living(pod) if not one.metadata.is_deleting)
+        return pod.spec.node_name or next((one.spec.selected_node for one in requests), "")
+
+    def _started(self, pod: Pod, node: str, now: float) -> PodCooldown:
+        group = pod.spec.scheduling_group.pod_group_name
         return PodCooldown(uid=pod.metadata.uid, pod=pod.key, node=node, until=now + self._seconds, group=group)
 
     def _get(self, uid: str) -> PodCooldown | None:

@@ -14,7 +14,6 @@ import msgspec
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.model.bindrequests import (
     FAILED,
-    SUCCEEDED,
     BindRequest,
 )
 from dra_scheduling.model.ids import ObjectKey
@@ -134,13 +133,6 @@ class Commitments:
         """Return why the pod's BindRequest has failed; empty if it has not."""
         request = self._own_request(pod)
         return request.status.reason if request and request.phase == FAILED and _is_for(request, pod) else ""
-
-    def bound_node(self, pod: Pod) -> str:
-        """Return the pod's node, also if only the success of its BindRequest has been seen; empty if there is none."""
-        request = None if pod.spec.node_name else self._own_request(pod)
-        if request is not None and request.phase == SUCCEEDED and _is_for(request, pod):
-            return request.spec.selected_node
-        return pod.spec.node_name
 
     def takes_room(self, pod_uid: str) -> bool:
         """Whether the pod is counted on a node."""

@@ -19,9 +19,9 @@ from dra_cases import fleet
 from dra_operating.planning import World, names, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.events import Event, ObjectChanged, ObjectRemoved
-from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimConsumerReference, ResourceClaimStatus
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.pods import Pod, PodStatus
+from dra_scheduling.model.pods import Pod, PodSchedulingGroup, PodStatus
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read, read_as
 
@@ -89,6 +89,22 @@ def test_after_a_forced_deletion_the_next_pod_waits_and_is_told_why(case: str) -
 @pytest.mark.parametrize("case", ORDINARY)
 def test_the_device_of_a_pod_that_has_stopped_is_free_at_once(case: str) -> None:
     assert names(after(ORDINARY[case]).decide(), Assignment) == ["new"]
+
+
+@pytest.mark.parametrize("is_claim_first", [True, False])
+def test_the_device_of_a_groups_claim_waits_for_the_cooldown_of_a_member(*, is_claim_first: bool) -> None:
+    member = replace(RUNNING, spec=replace(RUNNING.spec, scheduling_group=PodSchedulingGroup("group")))
+    group = ResourceClaimConsumerReference("scheduling.k8s.io", "podgroups", "group", "its-uid")
+    events = (ObjectChanged(FREE), ObjectRemoved(member))
+    of_group = replace(HELD, status=replace(HELD.status, reserved_for=(group,)))
+    world = World(cooldown_seconds=SECONDS)
+    world.put(member, of_group, *OTHERS)
+
+    for event in events if is_claim_first else events[::-1]:
+        (world.remove if isinstance(event, ObjectRemoved) else world.put)(event.value)
+        assert not world.decide().assignments
+    world.now += SECONDS
+    assert names(world.decide(), Assignment) == ["new"]
 
 
 def test_a_cooldown_of_zero_holds_nothing() -> None:
