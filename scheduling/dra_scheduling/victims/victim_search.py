@@ -175,8 +175,12 @@ class VictimSearch:
         solutions = [one for one in (found, other) if isinstance(one, Victims)]
         if not solutions:
             return other
-        best = min(solutions, key=lambda one: one.cost)
-        # Among all units, the search can miss that a gang's surplus does in place of the gang.
+        return self._by_surplus(search, min(solutions, key=lambda one: one.cost), units, nodes, least)
+
+    def _by_surplus(
+        self, search: DomainSearch, best: Victims, units: list[Unit], nodes: Domain, least: Cost
+    ) -> Victims:
+        """Return the victims with a surplus in place of a gang, where that does. Among all units it can be missed."""
         for gang in [unit for unit in best.units if unit.is_gang]:
             fewer = _with_surplus_for(gang, best.units, units)
             if fewer and not self._trials.is_spent and not search.unmet_bound(counted_units(self._occupants, fewer)):

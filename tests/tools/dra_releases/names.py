@@ -58,7 +58,7 @@ def signature(value):
 def members(kind):
     """Public methods with their signatures, and other attributes with None."""
     own = [base for base in kind.__mro__ if base.__module__.startswith(PACKAGES)]
-    names = {name for base in own for name in (*vars(base), *vars(base).get("__annotations__", ()))}
+    names = {name for base in own for name in (*vars(base), *inspect.get_annotations(base))}
     for base in own:
         if inspect.isfunction(start := vars(base).get("__init__")) and not dataclasses.is_dataclass(base):
             names.update(re.findall(r"self\.(\w+)(?=(?:, self\.\w+)*(?:: [^=\n]+)? = )", _source(start)))
