@@ -18,6 +18,7 @@ REGISTERED_LABEL = "karpenter.sh/registered"
 DEFAULT_GRACE_SECONDS = 30
 DISRUPTION_TARGET = "DisruptionTarget"
 POD_READY = "Ready"
+POD_SCHEDULED = "PodScheduled"
 
 
 class ContainerResourceClaim(Value, frozen=True):
@@ -138,10 +139,10 @@ class PodCondition(Value, frozen=True):
     reason: str = ""
     message: str = ""
     last_transition_time: str = ""
-    """Kept only while the pod is not ready. Nothing reads the others, and there are five for each pod."""
+    """Kept only for the Binding and while the pod is not ready. Nothing reads the others, and a pod has five."""
 
     def __post_init__(self) -> None:
-        if self.last_transition_time and (self.type != POD_READY or self.status == "True"):
+        if self.last_transition_time and self.type != (POD_SCHEDULED if self.status == "True" else POD_READY):
             force_setattr(self, "last_transition_time", "")
 
 
@@ -273,6 +274,11 @@ class Pod(Value, frozen=True):
         """How long its containers may take to end."""
         seconds = self.spec.termination_grace_period_seconds
         return DEFAULT_GRACE_SECONDS if seconds is None else seconds
+
+    @property
+    def bound_at(self) -> str:
+        """When it was bound; empty if its status does not say."""
+        return next((one.last_transition_time for one in self.status.conditions if one.type == POD_SCHEDULED), "")
 
     @property
     def has_running_containers(self) -> bool:

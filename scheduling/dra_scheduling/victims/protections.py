@@ -126,7 +126,10 @@ class Protections:
         if not (seconds := self._min_runtimes[job.queue]):
             return ""
         if job.key not in self._started:
-            self._started[job.key] = self._cluster.jobs.started_at(job) or unit.occupants[0].started
+            # Until kubelet reports the start, the Binding stands for it.
+            first = unit.occupants[0]
+            started = self._cluster.jobs.started_at(job) or seconds_of(first.pod.bound_at)
+            self._started[job.key] = started or first.started
         return f"within the min-runtime of {seconds:g}s" if self._lasts(self._started[job.key] + seconds) else ""
 
     def _lasts(self, end: float) -> bool:

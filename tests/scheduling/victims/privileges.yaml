@@ -70,6 +70,15 @@
   nodes: *halves
   quotas: {p: 4}
   pods: {bare: *p, l: {<<: *p, runs: b, moves: true, priority: 1}, h: *large}
+- name: the min-runtime of a pod that kubelet has not started yet counts from its Binding
+  nodes: *two
+  quotas: {default-queue: {spec: {preemptMinRuntime: 1m}}}
+  pods:
+    l:
+      runs: a
+      status: {startTime: null, conditions: [{type: PodScheduled, status: "True", lastTransitionTime: "2030-01-01T00:59:49Z"}]}
+    h: {priority: 9, cpu: 2}
+  says: min-runtime
 - name: a start time in the future does not extend the min-runtime
   nodes: *two
   quotas: {default-queue: {spec: {preemptMinRuntime: 1m}}}
