@@ -415,7 +415,12 @@ class Runtime:
 
     async def _watch_the_watches(self) -> None:
         while True:
+            before = self._clock()
             await asyncio.sleep(LOOK_SECONDS)
+            if self._clock() - before > WATCH_SECONDS:
+                # The whole process stood still, so no watch could be asked for.
+                for resource in self.watches.resources:
+                    self.watches[resource.kind].attempted()
             self.look_at_watches()
 
     def look_at_watches(self) -> None:

@@ -64,6 +64,19 @@ def test_two_never_lead_at_once_whatever_their_clocks_say(fault: str, ahead: flo
     SmallSite().run(story)
 
 
+def test_a_process_that_stood_still_for_long_does_not_take_its_watches_for_abandoned() -> None:
+    async def story(site: SmallSite) -> None:
+        first, _ = site.replicas
+        first.hold_back("pods", 400)
+        site.add_pod("p")
+        await asyncio.sleep(1)
+        first.pause(300)
+        await asyncio.sleep(320)
+        assert first.is_running
+
+    SmallSite().run(story)
+
+
 def test_a_write_that_a_pause_held_back_arrives_under_the_next_leader_and_gives_no_device_twice() -> None:
     async def story(site: SmallSite) -> None:
         first, _ = site.replicas
