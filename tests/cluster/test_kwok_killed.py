@@ -74,6 +74,7 @@ def test_a_removal_is_finished_by_the_next_one(
     kwok.machines.instance_type(count=130)
     name = kwok.claim("n")
     kwok.machines.until(name, "Ready", "True")
+    kwok.keep_slices_from_the_collector(name)
     hold = hold_at(proxy, REMOVAL[write], moment)
     kwok.end(name)
     kill_at(hold, provider)

@@ -38,6 +38,14 @@ class Kwok:
         found = (one for one in self.api.items(SLICES) if one["spec"].get("nodeName") == node)
         return sorted(found, key=lambda one: str(one["metadata"]["name"]))
 
+    def keep_slices_from_the_collector(self, node: str) -> None:
+        """Gives them a second owner. Otherwise the garbage collector and the provider race once the node has gone."""
+        uid = self.api.get("v1/namespaces", "default")["metadata"]["uid"]
+        owner = {"apiVersion": "v1", "kind": "Namespace", "name": "default", "uid": uid}
+        for one in self.slices(node):
+            owners = [*one["metadata"]["ownerReferences"], owner]
+            self.api.patch(path_of(SLICES, one["metadata"]["name"]), {"metadata": {"ownerReferences": owners}})
+
     def published(self, node: str) -> dict[int, list[int]]:
         """The numbers of devices in the slices of a node, by generation."""
         found: dict[int, list[int]] = {}
