@@ -58,10 +58,13 @@ mapinit                : ["?"] expr ":" expr
 KEYWORD_IN             : /in(?![_a-zA-Z0-9])/
 ESCAPED_IDENT          : /`[a-zA-Z0-9_.\-\/ ]+`/
 %override FLOAT_LIT    : /-?(?:[0-9]+\.[0-9]+(?:[eE][+-]?[0-9]+)?|[0-9]+[eE][+-]?[0-9]+|\.[0-9]+(?:[eE][+-]?[0-9]+)?)/
-%override STRING_LIT   : /(?:[rR]"[^"\n\r]*"|[rR]'[^'\n\r]*'|"(?:\\.|[^\\"\n\r])*"|'(?:\\.|[^\\'\n\r])*')/
+%override STRING_LIT   : /(?:[rR]"[^"\n\r]*"|[rR]'[^'\n\r]*'|"(?:\\.|[^"\n\r\\])*"|'(?:\\.|[^\\'\n\r])*')/
 %override MLSTRING_LIT : /(?s:[rR]"{3}.*?"{3}|[rR]'{3}.*?'{3}|"{3}(?:\\.|[^\\])*?"{3}|'{3}(?:\\.|[^\\])*?'{3})/
 """
-"""Beyond cel-python: optional fields, indices and elements, trailing commas, escaped field names, whole keywords."""
+"""Beyond cel-python: optional fields, indices and elements, trailing commas, escaped field names, whole keywords.
+
+Lark drops a backslash before a double quote, so no class of characters may have them in that order.
+"""
 
 
 MAX_SOURCE_BYTES = 10 * 1024

@@ -37,6 +37,12 @@ def test_the_parts_of_a_version_are_ints_of_64_bits(expression):
     assert compile_selector(expression).evaluate(targets.DEVICE)
 
 
+@pytest.mark.parametrize("quote", ['"', "'", '"""', "'''", 'b"', "b'"])
+def test_an_open_string_of_backslashes_is_refused_without_trying_each_way_to_read_it(quote):
+    with pytest.raises(CompileError, match="Syntax error"):
+        compile_selector(quote + "\\" * 2_000)
+
+
 @pytest.mark.parametrize("name", targets.TARGETS)
 def test_a_target_holds_for_its_seeds(name):
     assert seeds(name)
