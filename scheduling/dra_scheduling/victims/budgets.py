@@ -22,6 +22,12 @@ class Budgets:
     def __init__(self, occupants: Occupants) -> None:
         self._budgets = budgets_left(occupants.cluster) if occupants.cluster.budgets else None
 
+    def is_about_to_guard(self, one: Occupant) -> bool:
+        """Whether the pod is bound and still pending, and a budget will count it once it runs."""
+        if self._budgets is None or one.pod.status.phase != "Pending":
+            return False
+        return bool(one.pod.spec.node_name and self._budgets.of(one.pod))
+
     def violations(self, victims: Iterable[Occupant]) -> dict[Occupant, str]:
         """Return the victims whose eviction, in this order, the API server would refuse, each with the reason."""
         if self._budgets is None:

@@ -204,6 +204,9 @@ class VictimSearch:
 
     def _by_budgets(self, units: list[Unit]) -> list[Unit]:
         """Return the units without those that a budget forbids; if it may be violated, with these last."""
+        if starting := {unit for unit in units if any(map(self._budgets.is_about_to_guard, unit.occupants))}:
+            # The server would let them go. Where as much work is lost, another pod goes first.
+            units = sorted(units, key=lambda unit: (unit.order(self._now)[:2], unit in starting))
         if self._may_violate:
             violating = self._budgets.violations(occupants_of(units))
             return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))

@@ -3,6 +3,15 @@
   budgets: {b: 0}
   pods: {l: {runs: a, gpus: 1, budget: b, phase: Pending}, h: &h {gpus: 1, priority: 9}}
   victims: [l]
+- name: of pods that have not started, one without a budget goes first
+  nodes: {a: {gpus: 3}}
+  budgets: {b: 0}
+  pods:
+    k: &starting {runs: a, gpus: 1, phase: Pending, status: {startTime: null}, budget: b}
+    l: {<<: *starting, budget: none}
+    m: *starting
+    h: *h
+  victims: [l]
 - name: an unready pod goes while its budget is met
   nodes: *one
   budgets: {b: {currentHealthy: 2, desiredHealthy: 2}}
