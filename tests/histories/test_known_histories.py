@@ -83,6 +83,21 @@ CASES = {
         plan([4], [Wish("w", "Gang", gpus=2, size=2)], Step(100, "scale", "w", 1), Step(400, "scale", "w", 3)),
         [],
     ),
+    "a queue is above its quota by the workers that its leader waits for": (
+        plan(
+            [4, 4, 4],
+            [
+                Wish("web", "Deployment", "b", size=2),
+                Wish("lws", "LWS", "c", size=3),
+                Wish("staged", "LWS", "b", "high", size=4, is_staged=True),
+            ],
+            Step(45, "submit", "lws"),
+            Step(145, "submit", "staged"),
+            Step(715, "lose", "n1"),
+            queues=[ev.QueueSet("b", 4), ev.QueueSet("c", 3)],
+        ),
+        ["web-0"],
+    ),
 }
 
 

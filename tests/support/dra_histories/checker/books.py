@@ -142,6 +142,16 @@ class Books:
         promised = (one for one in self.pods.values() if one.is_nominated and not one.node)
         return self.used(queue) + gpus(self.below(queue, promised))
 
+    def held_for_later(self, queue: ev.QueueSet) -> int:
+        """Return what the queue is charged for the later pods of leaders that are bound or nominated."""
+        held = 0
+        for gang in self.gangs.values():
+            placed = [one for one in gang.members if one.runs or (one.is_nominated and not one.node)]
+            if gang.reached is None and not gang.lost_room and self.below(queue, placed):
+                lacking = Counter(gang.needs.minimum) - Counter(one.made.part for one in placed)
+                held += sum(each * lacking[part] for part, each in gang.needs.later.items())
+        return held
+
     def is_within_quota(self, workload: ev.Submitted, more: int = 0) -> bool:
         return all(self.charged(one) + more <= one.quota for one in self.path(workload.queue))
 

@@ -90,7 +90,8 @@ class Evictions:
             lost = Counter[Gang]()
             for one in books.below(queue, self._victims):
                 lost[one.gang] += one.made.gpus * self._is_reclaimed(one)
-            if books.charged(queue) - lost.total() + max(lost.values()) <= queue.quota:
+            charged = books.charged(queue) + books.held_for_later(queue)
+            if charged - lost.total() + max(lost.values()) <= queue.quota:
                 yield "quota", f"for {preemptor.made.pod}, though queue {queue.name} is within its quota"
         for queue in books.path(preemptor.gang.workload.queue):
             if books.used(queue) - gpus(books.below(queue, self._victims)) + preemptor.made.gpus > queue.limit:
