@@ -256,6 +256,8 @@ def test_a_tab_notes_console_errors_exceptions_and_other_origins(view, open_tab)
     # With another root, the tab takes the view's own requests for foreign ones.
     tab.root = "http://127.0.0.1/"
     tab.page.reload()
+    # The icon may be fetched at any time from now on.
+    tab.root = view.url
 
     assert {one.partition(":")[0] for one in tab.problems} == {"console", "uncaught", "request to another origin"}
     tab.problems.clear()
