@@ -26,7 +26,10 @@ def pytest_configure_node(node: WorkerController) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Files without a record come first: those that ask for a longer time-out, then those with more tests."""
+    """Files without a record come first: those that ask for a longer time-out, then those with fewer tests.
+
+    On the real server, the files with few tests are the installations and demos, which take minutes.
+    """
     durations = getattr(config, "workerinput", {}).get("durations")
     if durations is None:
         return
@@ -36,7 +39,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
     def length(file: str) -> tuple[float, float, int]:
         timeouts = (mark.args[0] for item in files[file] for mark in item.iter_markers("timeout") if mark.args)
-        return durations.get(file, inf), max(timeouts, default=0), len(files[file])
+        return durations.get(file, inf), max(timeouts, default=0), -len(files[file])
 
     items[:] = [item for file in sorted(files, key=length, reverse=True) for item in files[file]]
 
