@@ -99,14 +99,14 @@ screenshot: sync ## make the README's picture of dra ui --example (needs Chromiu
 bench: $(if $(filter quality ui,$(ONLY)),sync,control-plane) ## measure speed into the benchmarks page (15 minutes; ONLY=binds,decisions or ui or all), or schedules (ONLY=quality TRACES=folder)
 	@$(TOOLS) $(PY) -m dra_bench $(if $(ONLY),--only $(ONLY)) $(if $(TRACES),--traces "$(TRACES)") $(BENCH)
 
-brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario and 20,000 histories
+brute-force: sync ## compare victims, gangs and fair shares with exhaustive solvers, and play the largest scenario
 	@DRA_VICTIM_WORLDS=2000 DRA_GANG_WORLDS=2000 DRA_TREES=5000 DRA_SCENARIOS=full $(BIN)/pytest -rP --timeout 1800 \
 		tests/scheduling/victims tests/scheduling/gangs tests/scheduling/queues tests/scenarios/test_scenarios.py \
 		-k "brute_force or rational_solver or S27" $(PYTEST_ARGS)
-	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),20000)
 
-histories: sync ## play HISTORIES=1000 random histories and check them (SEED=7 tells one; AGAINST=commit plays that scheduler)
-	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),1000) $(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
+histories: sync ## play HISTORIES=1000 random histories and check them (FIRST, WORKERS; SEED=7 tells one; AGAINST=commit plays that scheduler)
+	@$(TOOLS) $(PY) -m dra_histories --histories $(or $(HISTORIES),1000) $(if $(FIRST),--first $(FIRST)) \
+		$(if $(WORKERS),--workers $(WORKERS)) $(if $(SEED),--seed $(SEED)) $(if $(AGAINST),--against $(AGAINST))
 
 # atheris has wheels for few platforms, so it is not in the lock file.
 fuzz: sync ## fuzz the parsers with atheris, for FUZZ_SECONDS=60 each (Linux; ONLY=cel,calls,quantity,version,table)

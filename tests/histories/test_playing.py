@@ -31,6 +31,15 @@ def test_a_seed_gives_the_same_history_in_every_process():
     assert first == second
 
 
+def test_the_command_plays_in_fresh_processes_and_says_where_to_go_on():
+    command = [sys.executable, "-m", "dra_histories", "--first=499", "--histories=2", "--workers=1"]
+
+    said = subprocess.check_output(command, env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}, text=True)
+
+    assert said.startswith("played up to seed 499; FIRST=500 goes on from here\n")
+    assert "\n0 of 2 histories fail;" in said
+
+
 def test_a_job_backs_off_longer_after_each_failure_and_fails_after_its_retries():
     wish, crashes = Wish("w", "Job", retries=2), [Step(time, "crash", "w") for time in (100, 200, 300)]
 

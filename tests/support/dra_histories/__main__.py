@@ -8,41 +8,11 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
-from collections import Counter
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
-from dra_histories.checker import events as ev
-from dra_histories.checker.invariants import INVARIANTS
-from dra_histories.failures import CRASH, judged, shrunk, story
+from dra_histories.campaign import run
+from dra_histories.failures import judged, shrunk, story
 from dra_histories.plans import random_plan
-
-
-def summary(seed: int) -> tuple[list[ev.Violation], Counter]:
-    began = time.process_time()
-    history, found = judged(random_plan(seed))
-    counts = Counter(one.reason for _, one in history if isinstance(one, ev.Evicted))
-    counts["hours"] = history[-1][0] / 3600 if history else 0
-    counts["CPU-seconds"] = time.process_time() - began
-    return found, counts
-
-
-def run(seeds: range, workers: int | None) -> int:
-    failed: dict[str, list[int]] = {name: [] for name in (*INVARIANTS, CRASH)}
-    totals = Counter()
-    with ProcessPoolExecutor(workers) as pool:
-        for seed, (found, counts) in zip(seeds, pool.map(summary, seeds, chunksize=10), strict=True):
-            totals.update(counts)
-            for one in found:
-                failed[one.invariant].append(seed)
-                if len(failed[one.invariant]) <= 10:
-                    print(f"seed {seed}: {one.invariant}: {one.text.splitlines()[-1]}", flush=True)
-    for name, some in failed.items():
-        print(f"{len(some):6} {name:7} {INVARIANTS.get(name, 'nothing raises an exception')}")
-    bad = {seed for some in failed.values() for seed in some}
-    print(f"{len(bad)} of {len(seeds)} histories fail;", ", ".join(f"{n:.0f} {k}" for k, n in sorted(totals.items())))
-    return int(bool(bad))
 
 
 def replay(seed: int) -> int:

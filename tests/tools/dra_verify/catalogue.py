@@ -30,6 +30,7 @@ SUITES = (
     Suite("e2e", ("make", "e2e"), machine.check),
     Suite("oracle", ("make", "oracle")),
     Suite("brute-force", ("make", "brute-force")),
+    Suite("histories", ("make", "histories", "HISTORIES=20000")),
     Suite("upstream", ("make", "upstream-tests")),
     *(
         Suite(f"kubernetes-{version}", ("make", "test-server", f"DRA_KUBERNETES={version}"))
