@@ -13,9 +13,10 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cycle.replay import replay
 from dra_scheduling.disruption import DecisionRecord, record_of
 from dra_scheduling.inventory.nominations import nominees_of, with_nominees
-from dra_scheduling.jobs.kai_groups import job_of_group
+from dra_scheduling.jobs.kai_groups import description_of, job_of_group
 from dra_scheduling.model.formats import NOMINATED_PODS_VERSION, versioned
-from dra_scheduling.wire import read, write
+from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION
+from dra_scheduling.wire import read, write, write_value
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_decision
 from dra_scheduling.wire.guarded_fields import GUARD, GUARDED_ANNOTATION
 from dra_simulator.__main__ import main
@@ -84,6 +85,18 @@ def test_nothing_of_the_schedulers_own_records_is_lost_in_reading(release, kind)
     part = "status" if kind == "DeviceUsage" else "spec"
 
     assert list(lost(raw[part], write(read(raw))[part])) == []
+
+
+@pytest.mark.parametrize("release", having("groups.json"))
+def test_a_group_still_says_which_pods_of_its_workload_come_later(release):
+    (raw,) = opened(release, "groups.json")
+    written = json.loads(raw["metadata"]["annotations"][DESCRIPTION_ANNOTATION])
+
+    description = description_of(read(raw))
+
+    assert written.pop("formatVersion") == 1
+    assert list(lost(written, write_value(description))) == []
+    assert [(one.name, one.after_ready) for one in description.parts if one.template] == [("workers", ("leader",))]
 
 
 @each_release
@@ -171,7 +184,7 @@ def test_a_newer_bind_request_keeps_its_devices_and_is_not_carried_out(place):
     assert spec.extended_resource_claim_allocation == known.extended_resource_claim_allocation
 
 
-@pytest.mark.parametrize("name", ["dra-scheduler.dev/workload", CARRIED_ANNOTATION])
+@pytest.mark.parametrize("name", [DESCRIPTION_ANNOTATION, CARRIED_ANNOTATION])
 def test_a_group_with_a_newer_annotation_says_so(name):
     (group,) = stored("PodGroup")
 

@@ -1,7 +1,7 @@
 """JobSets without their project: a CRD, and the part of the controller that creates Jobs."""
 
 from dra_cluster.world import World
-from dra_controlplane.client import Json
+from dra_controlplane.client import ApiClient, Json
 
 JOB_SET_API = "jobset.x-k8s.io/v1alpha2"
 
@@ -29,7 +29,7 @@ def controller_of(owner: Json) -> Json:
     return {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "controller": True, **names}
 
 
-def create_jobs(world: World, job_set: Json, name: str) -> None:
+def create_jobs(world: World | ApiClient, job_set: Json, name: str) -> None:
     """Creates the Jobs of one replicated job of a stored JobSet, labelled as its controller does."""
     (part,) = (one for one in job_set["spec"]["replicatedJobs"] if one["name"] == name)
     spec, owners = part["template"]["spec"], [controller_of(job_set)]

@@ -10,7 +10,7 @@ from dra_releases import names, top_level
 from dra_releases.chart_values import CHART, chart_of
 from dra_releases.offers import FOLDER, crd_fields, save
 from dra_releases.release import Release
-from dra_releases.scenarios import evictions, work_in_flight
+from dra_releases.scenarios import described_groups, evictions, work_in_flight
 
 METRICS = """
 import json
@@ -68,6 +68,8 @@ def main():
         with installed(checkout) as release:
             evictions(release)
             keep(release, folder / "evictions")
+        with installed(checkout) as release:
+            save(folder / "groups.json.gz", described_groups(release))
 
 
 if __name__ == "__main__":

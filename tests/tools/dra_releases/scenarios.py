@@ -5,7 +5,9 @@ from pathlib import Path
 
 import yaml
 
+from dra_cluster.job_sets import JOB_SET_API, create_jobs, definition
 from dra_controlplane.client import path_of
+from dra_controlplane.installation import await_crds
 from dra_controlplane.waiting import wait_until
 from dra_releases.offers import metric_types
 from dra_releases.release import PATIENCE
@@ -13,6 +15,7 @@ from dra_releases.release import PATIENCE
 ROUTES = ("/healthz", "/readyz", "/metrics")
 PODS = "v1/pods"
 REQUESTS = "scheduling.run.ai/v1alpha2/bindrequests"
+POD_GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
 NODE_CLAIMS = "karpenter.sh/v1/nodeclaims"
 OWN = "dra-scheduler.dev/v1alpha1"
 
@@ -101,3 +104,19 @@ def evictions(release):
         api.patch(path_of("karpenter.sh/v1/nodepools", "drifting"), drift)
         until(is_being_replaced, "a replacement of the drifted node")
         until(is_counted, "device hours")
+
+
+def described_groups(release):
+    """Return the PodGroup of a JobSet whose workers are created once its leader is ready."""
+    api, limits = release.api, {"example.com/gpu": 1}
+    containers = [{"name": "main", "image": "busybox", "resources": {"limits": limits}}]
+    pod = {"schedulerName": "dra-scheduler", "restartPolicy": "Never", "containers": containers}
+    leader = {"name": "leader", "replicas": 1, "template": {"spec": {"template": {"spec": pod}}}}
+    workers = leader | {"name": "workers", "replicas": 2, "dependsOn": [{"name": "leader", "status": "Ready"}]}
+    api.create(definition(JOB_SET_API, "JobSet"))
+    await_crds(api)
+    job_set = {"apiVersion": JOB_SET_API, "kind": "JobSet", "metadata": {"name": "staged"}}
+    create_jobs(api, api.create(job_set | {"spec": {"replicatedJobs": [leader, workers]}}), "leader")
+    with release.operator("podgroups"):
+        until(lambda: api.items(POD_GROUPS), "a PodGroup")
+    return [one for one in release.stored() if one["kind"] == "PodGroup"]
