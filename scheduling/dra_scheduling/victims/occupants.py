@@ -145,8 +145,9 @@ class Occupant:
 
     @property
     def age(self) -> float:
-        """Orders pods that lose the same: the later start or checkpoint first."""
-        return -(self.started if self.works_since == inf else self.works_since)
+        """Orders pods that lose the same: the later start or checkpoint first, and before all those still to start."""
+        is_promised = self.hold is not None or self.standing.state is OccupantState.NOMINATED
+        return -(self.started if is_promised and self.works_since == inf else self.works_since)
 
     @cached_property
     def devices(self) -> frozenset[DeviceID]:

@@ -92,3 +92,14 @@
     h: *whole
     waits: {gpus: 2, queue: q, spec: {preemptionPolicy: Never}}
   says: above its fair share of gpu, and the job the next victim
+- name: a pod that is still to start rather than one that runs, however long it has waited
+  nodes: &cpus {a: {cpu: 1}, b: {cpu: 1}}
+  pods:
+    k: {runs: a, started: 60}
+    l: &unstarted {runs: b, phase: Pending, status: {startTime: null}, metadata: {creationTimestamp: "2020-01-01T00:00:00Z"}}
+    h: {priority: 9}
+  victims: [l]
+- name: the second in which they were created does not decide between pods that are still to start
+  nodes: *cpus
+  pods: {k: {<<: *unstarted, runs: a}, l: {<<: *unstarted, metadata: {creationTimestamp: "2020-01-01T00:00:01Z"}}, h: {priority: 9}}
+  victims: [k]
