@@ -36,7 +36,7 @@ def test_the_command_plays_in_fresh_processes_and_says_where_to_go_on():
 
     said = subprocess.check_output(command, env=os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}, text=True)
 
-    assert said.startswith("played up to seed 499; FIRST=500 goes on from here\n")
+    assert said.startswith("still to play: FIRST=500 HISTORIES=1\n")
     assert "\n0 of 2 histories fail;" in said
 
 

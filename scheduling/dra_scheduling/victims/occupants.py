@@ -82,6 +82,8 @@ class Occupant:
         self.is_evicted_singly = job.is_evicted_singly
         self.leaf = (hold.subgroup if hold else cluster.jobs.leaf_of(job, pod)) if job.root.children else ""
         self.started = seconds_of(pod.status.start_time or pod.metadata.creation_timestamp)
+        self.is_starting = not (pod.status.start_time or hold or self.standing.state is OccupantState.NOMINATED)
+        """Whether it has its node, and kubelet has not reported its start. `started` is its creation until then."""
         self.overdue_at = inf if hold else outlives_estimate_at(cluster.jobs, pod)
         self.is_outdated = hold is not None
         """Whether it is to be read again with its node. Holds are not followed one by one."""
@@ -145,9 +147,8 @@ class Occupant:
 
     @property
     def age(self) -> float:
-        """Orders pods that lose the same: the later start or checkpoint first, and before all those still to start."""
-        is_promised = self.hold is not None or self.standing.state is OccupantState.NOMINATED
-        return -(self.started if is_promised and self.works_since == inf else self.works_since)
+        """Orders pods that lose the same: one that is starting first, then the later start or checkpoint."""
+        return -(self.started if self.works_since == inf and not self.is_starting else self.works_since)
 
     @cached_property
     def devices(self) -> frozenset[DeviceID]:

@@ -71,7 +71,7 @@ class Unit(msgspec.Struct, frozen=True, eq=False):
             not self.is_surplus,
             first.has_pod_group,
             first.job.key.kind == COMPOSITE_GROUP,
-            first.age,
+            max([one.age for one in pods]),
             first.size,
             first.pod.key,
         )
@@ -220,7 +220,7 @@ def _units_of_tree(
 
 
 def _in_order(pods: Iterable[Occupant]) -> tuple[Occupant, ...]:
-    return tuple(sorted(pods, key=lambda one: (task_order(one.pod), one.started, one.pod.metadata.name)))
+    return tuple(sorted(pods, key=lambda x: (task_order(x.pod), x.is_starting, x.started, x.pod.metadata.name)))
 
 
 def _is_of_minimum(one: Occupant, leaf: Iterable[Occupant], gone: set[Occupant]) -> bool:

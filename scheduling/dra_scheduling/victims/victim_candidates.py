@@ -162,7 +162,7 @@ class Candidates:
         root = path(self._preemptor.job.queue)[-1:]
         related = {standing for standing in tiers if path(standing.queue)[-1:] == root}
         pods = [one for one in self._occupants.by_uid.values() if one.standing in related]
-        pods.sort(key=lambda one: (tiers[one.standing], -one.started, one.pod.metadata.uid))
+        pods.sort(key=lambda one: (tiers[one.standing], not one.is_starting, -one.started, one.pod.metadata.uid))
         most = LIMIT_VICTIMS * self._preemptor.count
         self.is_complete = len(pods) <= most
         yield from pods[:most]

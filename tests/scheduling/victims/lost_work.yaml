@@ -103,3 +103,18 @@
   nodes: *cpus
   pods: {k: {<<: *unstarted, runs: a}, l: {<<: *unstarted, metadata: {creationTimestamp: "2020-01-01T00:00:01Z"}}, h: {priority: 9}}
   victims: [k]
+- name: an elastic gang loses the member that is still to start, though it was created first
+  nodes: {a: {cpu: 2}}
+  groups: {g: {min: 1}}
+  pods: {k: {runs: a, group: g, started: 60}, l: {<<: *unstarted, runs: a, group: g}, h: {priority: 9}}
+  victims: [l]
+- name: a gang is as old as its oldest member, though its leader is still to start
+  nodes: {a: {cpu: 4}}
+  groups: {g: {min: 2}, f: {min: 2}}
+  pods:
+    g1: {runs: a, group: g, phase: Pending, status: {startTime: null}, labels: {kai.scheduler/task-priority: "1"}}
+    g2: {runs: a, group: g, started: 36000}
+    f1: &fresh {runs: a, group: f, started: 60}
+    f2: *fresh
+    h: {priority: 9}
+  victims: [f1, f2]

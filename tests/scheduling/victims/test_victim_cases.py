@@ -14,6 +14,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.victims.victim_candidates import LIMIT_VICTIMS
 from dra_scheduling.wire import read
 
 FILES = sorted(file for file in Path(__file__).parent.glob("*.yaml") if file.stem != "wake_ups")
@@ -42,6 +43,20 @@ def test_the_victims_are_as_the_case_says(case: Json, direction: int) -> None:
     assert sorted(world.victims) == case.get("victims", [])
     assert not world.in_vain
     world.assert_settled()
+
+
+def test_at_a_limit_a_starting_pod_is_among_the_few_that_are_looked_at() -> None:
+    ours, count = {"gpus": 1, "queue": "p"}, LIMIT_VICTIMS + 2
+    pods = {f"k{one}": ours | {"runs": "a", "started": 36_000} for one in range(count - 1)}
+    pods["l"] = ours | {"runs": "a", "phase": "Pending", "status": {"startTime": None}}
+    pods["l"]["metadata"] = {"creationTimestamp": "2020-01-01T00:00:00Z"}
+    pods["h"] = ours | {"priority": 9, "selector": {"zone": "z"}}
+    nodes = {"a": {"gpus": count}, "b": {"gpus": 1, "labels": {"zone": "z"}}}
+    world = VictimWorld(objects_of({"nodes": nodes, "quotas": {"p": {"limit": count}}, "pods": pods}))
+
+    world.run()
+
+    assert list(world.victims) == ["l"]
 
 
 def test_the_example_of_the_page_gives_the_condition_that_it_shows() -> None:

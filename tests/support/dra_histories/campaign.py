@@ -32,8 +32,8 @@ def run(seeds: range, workers: int | None) -> int:
                 failed[one.invariant].append(seed)
                 if len(failed[one.invariant]) <= 10:
                     print(f"seed {seed}: {one.invariant}: {one.text.splitlines()[-1]}", flush=True)
-            if (seed + 1) % PROGRESS_EVERY == 0:
-                print(f"played up to seed {seed}; FIRST={seed + 1} goes on from here", flush=True)
+            if (following := seed + 1) % PROGRESS_EVERY == 0 and following in seeds:
+                print(f"still to play: FIRST={following} HISTORIES={seeds.stop - following}", flush=True)
     for name, some in failed.items():
         print(f"{len(some):6} {name:7} {INVARIANTS.get(name, 'nothing raises an exception')}")
     bad = {seed for some in failed.values() for seed in some}
