@@ -5,7 +5,7 @@ right to take its place back, which is what keeps reclaim from looping. Only `st
 already losing pods does not pay for them twice.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from itertools import pairwise
 
 import msgspec
@@ -143,8 +143,12 @@ class ReclaimRights:
 
     def losers(self, victim: VictimCharge) -> tuple[str, ...]:
         """Return the victim's queue and its ancestors, up to the payer."""
-        path = self._table.tree.path(victim.queue)
+        path = self.charged_for(victim)
         return path[: path.index(self.payer(victim)) + 1]
+
+    def charged_for(self, victim: VictimCharge) -> tuple[str, ...]:
+        """Return the victim's queue and all its ancestors."""
+        return self._table.tree.path(victim.queue)
 
     def _guaranteed_by(self, parent: str) -> frozenset[str]:
         """Return the resources in which the parent's quota covers those of all its children."""
@@ -220,6 +224,12 @@ class VictimTally:
                 if amount > 0:
                     smallest[name] = min(amount, smallest.get(name, amount))
         return refusal
+
+    def write_off(self, charges: Iterable[VictimCharge], sign: int = 1) -> None:
+        """Count charges as gone without any right to them, so that they justify no victim. The sign -1 undoes it."""
+        for charge in charges:
+            for queue in self._rights.charged_for(charge):
+                self._taken[queue] = plus(self._taken.get(queue, NO_AMOUNTS), charge.amounts, sign)
 
     def take_sparingly(self, victim: VictimCharge) -> Refusal | None:
         """Like `take`, but refuse a victim that causes `hardship`."""

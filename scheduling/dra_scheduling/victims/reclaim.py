@@ -1,6 +1,6 @@
 """The rights to reclaim from other queues, applied to units of victims."""
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from copy import copy
 
 from msgspec.structs import replace
@@ -109,21 +109,30 @@ class Reclaim(Rights):
         return tally.take(charge)
 
     def _refused(self, rights: ReclaimRights, units: Sequence[Unit]) -> dict[Unit, str]:
-        tally = rights.tally()
-        for charge in self._held_for_others(units):
-            tally.take(charge)
-        refusals = [(self._take(tally, charge), chunk) for charge, chunk in self._charges(units)]
-        return {unit: refusal.message for refusal, chunk in refusals if refusal for unit in chunk}
+        """Judge each victim without the places that are held for other gangs' replacements, which may never come."""
+        tally, held = rights.tally(), self._held_places(units)
+        tally.write_off(one for places in held.values() for one in places.values())
+        refused: dict[Unit, str] = {}
+        for charge, chunk in self._charges(units):
+            own = [held[key] for key in {unit.job.key for unit in chunk} if key in held] if held else []
+            tally.write_off((one for places in own for one in places.values()), -1)
+            if refusal := self._take(tally, charge):
+                refused |= dict.fromkeys(chunk, refusal.message)
+            elif own:
+                for one in occupants_of(chunk):
+                    held.get(one.job.key, {}).pop(one.pod.key, None)
+            tally.write_off(one for places in own for one in places.values())
+        return refused
 
-    def _held_for_others(self, units: Sequence[Unit]) -> Iterator[VictimCharge]:
-        """Yield the places that the victims' queues hold for replacements in other gangs, which may never come."""
+    def _held_places(self, units: Sequence[Unit]) -> dict[JobKey, dict[ObjectKey, VictimCharge]]:
+        """Return the charges of all places held for replacements, by gang; nothing if the units evict no pod."""
+        found: dict[JobKey, dict[ObjectKey, VictimCharge]] = {}
         holds = self._cluster.holds.of_kind(REPLACEMENT)
-        running = {one.job.queue for one in occupants_of(units) if one.hold is None} if holds else ()
-        jobs = {unit.job.key for unit in units} if running else ()
-        for hold in holds if running else ():
-            if (charge := hold.charge) and charge.queue in running and JobKey(*hold.beneficiary) not in jobs:
-                amounts = whole_amounts(charge.amounts)
-                yield VictimCharge(queue=charge.queue, amounts=amounts, surplus=amounts)
+        for hold in holds if holds and any(one.hold is None for one in occupants_of(units)) else ():
+            if hold.charge is not None:
+                charge = VictimCharge(queue=hold.charge.queue, amounts=whole_amounts(hold.charge.amounts))
+                found.setdefault(JobKey(*hold.beneficiary), {})[hold.key] = charge
+        return found
 
     def _charges(self, units: Sequence[Unit]) -> list[tuple[VictimCharge, list[Unit]]]:
         charges = [(self._charge(chunk, occupants_of(chunk)), chunk) for chunk in self._chunks(units)]
