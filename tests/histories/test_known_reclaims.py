@@ -4,7 +4,7 @@ import pytest
 
 from dra_histories.checker import events as ev
 from dra_histories.failures import judged
-from dra_histories.plans import Plan, Step, Wish
+from dra_histories.plans import SYSTEM_CLASS, Plan, Step, Wish
 
 
 def plan(gpus, queues, wishes, *steps):
@@ -20,6 +20,28 @@ def tree(a, b, c):
     return [ev.QueueSet("ab", a + b), *children, ev.QueueSet("c", c)]
 
 
+def short_of_two(holder, *queues, steps=()):
+    """Of ten GPUs, two are kept for good. With them, the fair share of b would hold both of its jobs."""
+    wishes = [
+        Wish("lws", "LWS", "b", "low", size=4),
+        holder,
+        Wish("small", "JobSet", "a", "low", size=2),
+        Wish("staged", "JobSet", "b", size=2, head_gpus=1, is_staged=True),
+        Wish("ray", "Ray", "a", size=2, copies=2),
+    ]
+    queues = [ev.QueueSet("a", 6), ev.QueueSet("b", 6, weight=2), *queues]
+    return plan([4, 2, 4], queues, wishes, *steps, Step(1500, "quota", "a", 3))
+
+
+SYSTEM_POD = Wish("system", "System", priority=SYSTEM_CLASS, gpus=2)
+KEPT = {
+    "a system pod without a queue": short_of_two(SYSTEM_POD),
+    "a system pod above the quota": short_of_two(SYSTEM_POD, ev.QueueSet("default-queue", 0)),
+    "a system pod above the limit": short_of_two(SYSTEM_POD, ev.QueueSet("default-queue", 0, limit=0)),
+    "a non-preemptible pod above a lowered quota": short_of_two(
+        Wish("pod", "Pod", "c", "build", gpus=2), ev.QueueSet("c", 2), steps=[Step(500, "quota", "c", 0)]
+    ),
+}
 CASES = {
     "held places that are taken too justify no eviction of another job": (
         plan(
@@ -60,3 +82,11 @@ def test_all_invariants_hold_and_only_these_pods_are_evicted(played, evicted):
 
     assert found == []
     assert sorted(one.pod for _, one in history if isinstance(one, ev.Evicted)) == evicted
+
+
+@pytest.mark.parametrize("played", KEPT.values(), ids=list(KEPT))
+def test_gpus_that_nobody_can_reclaim_are_in_no_other_fair_share(played):
+    history, found = judged(played)
+
+    assert found == []
+    assert [one for time, one in history if time >= 1500 and isinstance(one, ev.Evicted)] == []

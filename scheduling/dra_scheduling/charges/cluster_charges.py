@@ -63,12 +63,13 @@ class ClusterCharges:
         return {name: left for name, amount in whole.items() if (left := amount - foreign.get(name, 0)) > 0}
 
     def usable(self) -> Amounts:
-        """Return what queues divide: the `total` without idle room that none of their pending pods could use."""
+        """Return what queues divide: the `total` without room that none of their pending pods could use or reclaim."""
         book, revision = self.book(), self.revision
         if book is None or self._capacity is None:
             return NO_AMOUNTS
         if self._usable[0] != revision:
-            self._usable = revision, book.barriers.usable(self.total(), self._capacity.behind)
+            usable, kept = book.barriers.usable(self.total(), self._capacity.behind), book.sums.kept_outside
+            self._usable = revision, plus(usable, kept, -1) if kept else usable
         return self._usable[1]
 
     def smallest_parts(self) -> Amounts:

@@ -92,6 +92,8 @@ class QueueSums:
         self._paths: Mapping[str, tuple[str, ...]] = {}
         self._own: _Sums = {}
         self._of_descendants: _Sums = {}
+        self.kept_outside: Amounts = NO_AMOUNTS
+        """What this scheduler's non-preemptible pods hold in queues that are not in the tree."""
 
     def get(self, queue: str, figure: Figure) -> Amounts:
         """Return a figure of the queue and its descendants."""
@@ -100,8 +102,10 @@ class QueueSums:
 
     def set_paths(self, paths: Mapping[str, tuple[str, ...]]) -> None:
         """Sum up along another tree, given as the path from each queue to the top."""
-        self._paths, self._of_descendants = paths, {}
+        self._paths, self._of_descendants, self.kept_outside = paths, {}, NO_AMOUNTS
         for (queue, figure), amounts in self._own.items():
+            if figure is Figure.NON_PREEMPTIBLE:
+                self._keep(queue, amounts, 1)
             for ancestor in paths.get(queue, ())[1:]:
                 _add_to(self._of_descendants, ancestor, (figure,), amounts, 1)
 
@@ -120,9 +124,14 @@ class QueueSums:
         handed_over = self._handed_over(queue) if stage in _OVERLAPPING else None
         if not entry.payer.is_preemptible and stage <= Stage.PROMISED:
             figures += (Figure.NON_PREEMPTIBLE,)
+            self._keep(queue, entry.demand.expected, sign)
         self._add(queue, figures, entry.demand.expected, sign)
         if handed_over is not None and handed_over != (now := self._handed_over(queue)):
             self._add(queue, (Figure.CHARGED,), plus(handed_over, now, -1), 1)
+
+    def _keep(self, queue: str, amounts: Amounts, sign: int) -> None:
+        if queue not in self._paths and queue != OTHER_SCHEDULERS:
+            self.kept_outside = plus(self.kept_outside, amounts, sign)
 
     def _handed_over(self, queue: str) -> Amounts:
         """Return what passes from leaving pods to promised ones within the queue, and so is charged only once."""

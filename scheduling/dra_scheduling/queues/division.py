@@ -17,6 +17,7 @@ class Bid(msgspec.Struct, frozen=True, gc=False):
     """What a queue brings to a division, in billionths.
 
     `asked` is its request, cut to its limit. `usage` is its past part of what is divided, from 0 to 1.
+    `kept` is the part of `asked` that nobody can take from it.
     """
 
     asked: int
@@ -24,13 +25,29 @@ class Bid(msgspec.Struct, frozen=True, gc=False):
     weight: int
     priority: int
     usage: int = 0
+    kept: int = 0
 
 
 def divide(total: int, bids: Sequence[Bid], granule: int, k_value: int = 0) -> list[int]:
     """Return the share of each bid. Earlier bids win ties; `k_value` (billionths) is how much past usage counts.
 
     Quotas are not scaled down, so the shares exceed the total where the quotas do. An unlimited quota is the total.
+    No share is below what its bid keeps. Other queues would evict each other for room that does not exist.
     """
+    shares = _by_terms(total, bids, granule, k_value)
+    others: Sequence[int] = range(len(bids))
+    while short := {index for index in others if shares[index] < bids[index].kept}:
+        for index in short:
+            shares[index] = bids[index].kept
+            total = max(total - shares[index], 0)
+        others = [index for index in others if index not in short]
+        parts = _by_terms(total, [bids[index] for index in others], granule, k_value)
+        for index, part in zip(others, parts, strict=True):
+            shares[index] = part
+    return shares
+
+
+def _by_terms(total: int, bids: Sequence[Bid], granule: int, k_value: int) -> list[int]:
     shares = []
     bands: dict[int, list[int]] = {}
     for index, bid in enumerate(bids):

@@ -11,6 +11,8 @@ from dra_scheduling.queues.queue_terms import QueueTerms, exact
 from dra_scheduling.queues.queue_tree import DEEPEST, ROOT, QueueTree
 from kube_cel.quantity import NANO_PER_UNIT
 
+_NO_BID = Bid(0, 0, 0, 0)
+
 
 class _Siblings:
     """The bids of one queue's children, and those that `changed` since the last division."""
@@ -64,17 +66,24 @@ class ResourceShares:
                 # Its pending pods cannot start.
                 limit = min(limit, self._charges.staying(name).get(resource, 0))
             asked = request - below[name].ruled_out if name in below else request
-            if asked > limit:  # noqa: PLR1730  cheaper than a call, for every queue and resource
-                asked = limit
+            kept = self._kept_above(name, min(quota, limit)) if asked > quota or asked > limit else 0
+            if asked > limit:
+                asked = max(limit, kept)
             if asked < request or name in self._ruled_out:
                 siblings.ruled_out += request - asked - (exchange(self._ruled_out, name, request - asked or None) or 0)
-            if more := asked - siblings.bids.pop(name).asked if name in siblings.bids else asked:
-                siblings.asked += more
+            before = siblings.bids.pop(name, _NO_BID)
+            if asked != before.asked or kept != before.kept:
+                siblings.asked += asked - before.asked
                 siblings.changed.append(name)
                 yield queue.parent
             if asked:
                 usage = 0 if record is None else past_usage(record, queue, resource)
-                siblings.bids[name] = Bid(asked, quota, weight, queue.priority, usage)
+                siblings.bids[name] = Bid(asked, quota, weight, queue.priority, usage, kept)
+
+    def _kept_above(self, queue: str, deserved: int) -> int:
+        """Return what non-preemptible pods hold, or 0 if the quota covers it, so that placing them divides nothing."""
+        kept = self._charges.non_preemptible(queue).get(self._resource, 0)
+        return kept if kept > deserved else 0
 
     def _moved_below(self, parents: Iterable[str]) -> dict[str, int]:
         """Return the shares that come out differently, dividing from the top down."""
