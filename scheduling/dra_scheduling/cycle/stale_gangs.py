@@ -2,6 +2,9 @@
 
 import math
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from functools import partial
+
+from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
@@ -62,7 +65,7 @@ class StaleGangs(LoopPart):
         self._is_leading = state.is_leading
         self._next = min(self._due.values(), default=math.inf)
         self._touched_groups: set[JobKey] = set()
-        cluster.jobs.watchers.append(self.touch)
+        cluster.jobs.watchers.append(partial(self.touch, is_regrouped=True))
         cluster.jobs.group_watchers.append(self._touched_groups.add)
 
     @property
@@ -113,7 +116,7 @@ class StaleGangs(LoopPart):
         if isinstance(event, LeadershipChanged):
             self.take_over(is_leading=event.is_leading)
 
-    def touch(self, pods: Sequence[Pod]) -> None:
+    def touch(self, pods: Sequence[Pod], *, is_regrouped: bool = False) -> None:
         """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
         jobs, noted = self._cluster.jobs, set[JobKey]()
         for pod in pods:
@@ -126,7 +129,10 @@ class StaleGangs(LoopPart):
             # A start or a completion may be over before the next look.
             if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
                 noted.add(job.key)
-                self._note_reached(job)
+                # Pods that become a gang while they run were not placed by its minimum.
+                self._note_reached(
+                    replace(job, may_grow=True) if is_regrouped and job.key not in self._reached else job
+                )
 
     def take_over(self, *, is_leading: bool = True) -> None:
         """Continue from what the last leader has noted in the conditions of PodGroups."""

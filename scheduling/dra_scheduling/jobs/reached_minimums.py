@@ -77,6 +77,9 @@ def reached_minimums(jobs: JobIndex, job: Job, known: ReachedMinimums | None) ->
     met = {name: one.minimum for name, one in groups.items() if one.is_satisfied(counts)}
     # A stage whose pods are being created anew has no minimum for the moment.
     minimums |= {name: minimum for name, minimum in met.items() if name not in later or name not in minimums}
+    if not all(map(minimums.get, later)):
+        # The later members wait for all of a raised minimum, so the gang cannot work by the earlier one.
+        minimums |= {name: groups[name].minimum for name in minimums.keys() & groups.keys() - later}
     if "" in minimums and (replicas := _replicas_of_owner(jobs, job, pods[0])) is not None:
         # The pods that a scale-down takes away are not lost.
         minimums[""] = min(minimums[""], replicas)
