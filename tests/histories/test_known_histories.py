@@ -83,6 +83,39 @@ CASES = {
         plan([4], [Wish("w", "Gang", gpus=2, size=2)], Step(100, "scale", "w", 1), Step(400, "scale", "w", 3)),
         [],
     ),
+    "a gang that never had room shrinks to one pod, which runs, and grows again": (
+        plan(
+            [2],
+            [Wish("web", "Deployment"), Wish("w", "Gang", size=2)],
+            Step(100, "scale", "w", 1),
+            Step(400, "scale", "w", 3),
+        ),
+        [],
+    ),
+    "workers grow beyond the cluster before their launcher is created": (
+        plan([4], [Wish("w", "MPI", gpus=3, is_staged=True, warm_up=100)], Step(50, "scale", "w", 2)),
+        ["w-worker-0"],
+    ),
+    "workers grow beyond the cluster after their launcher has started": (
+        plan([4], [Wish("w", "MPI", gpus=3, is_staged=True, warm_up=100)], Step(150, "scale", "w", 2)),
+        [],
+    ),
+    "workers grow within the cluster before their launcher is created": (
+        plan([4], [Wish("w", "MPI", gpus=2, is_staged=True, warm_up=100)], Step(50, "scale", "w", 2)),
+        [],
+    ),
+    "one of two Jobs of a JobSet has room to grow before the driver is created": (
+        plan(
+            [4, 2],
+            [Wish("web", "Deployment"), Wish("w", "JobSet", size=2, copies=2, is_staged=True, warm_up=100)],
+            Step(50, "scale", "w", 3),
+        ),
+        ["w-work-0-0-0", "w-work-0-1-1", "w-work-1-0-2", "w-work-1-1-3"],
+    ),
+    "there is a spare for only some of the lost members": (
+        plan([2, 4], [Wish("w", "Ray", size=2, surplus=1, copies=2, lag=1)], Step(100, "lose", "n0")),
+        [],
+    ),
     "a queue is above its quota by the workers that its leader waits for": (
         plan(
             [4, 4, 4],
@@ -107,3 +140,23 @@ def test_all_invariants_hold_and_only_these_pods_are_evicted(played, evicted):
 
     assert found == []
     assert sorted(one.pod for _, one in history if isinstance(one, ev.Evicted)) == evicted
+
+
+def test_two_gangs_whose_room_only_counting_takes_for_free_let_the_scheduler_sleep(monkeypatch):
+    monkeypatch.setattr("dra_histories.play.MOST_IDLE_TURNS", 100)
+    wishes = (
+        Wish("lws", "LWS", "b", gpus=2, size=4),
+        Wish("set", "JobSet", "b", gpus=2, size=2),
+        Wish("mpi", "MPI", "c", gpus=2, size=3),
+    )
+    steps = (
+        *(Step(100 * number, "submit", one.name) for number, one in enumerate(wishes, start=1)),
+        Step(331, "lose", "n1"),
+        Step(1231, "scale", "mpi", 2),
+        Step(1251, "taint", "set"),
+    )
+    # Counting knows nothing of tainted devices, nor of the shareable ones in rack 1.
+    nodes = tuple(ev.NodeSet(f"n{index}", 4, has_dra=index > 1, rack=index // 3) for index in range(4))
+    queues = (ev.QueueSet("ab", 13), ev.QueueSet("b", 5, parent="ab"), ev.QueueSet("c", 8))
+
+    assert judged(Plan(nodes, queues, wishes, steps, reservation_seconds=30))[1] == []

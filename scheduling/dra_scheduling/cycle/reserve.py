@@ -109,7 +109,10 @@ class Reservations(LoopPart):
         self._staying = frozenset(state.staying)
         """The UIDs of the pods that a reservation has awaited in vain."""
         self._called = dict(state.called)
-        """By UID, the pods that were given a turn because their room seemed free, and whether they were refused."""
+        """By UID, the pods that were given a turn because their room seems free, and whether they were refused.
+
+        Each gets one such turn, or the refusals of two jobs would have each other reviewed without end.
+        """
         self._due = inf if state.due is None else state.due
         self._busy_until = state.busy_until
         cluster.jobs.watchers.append(self._regrouped)
@@ -303,7 +306,9 @@ class Reservations(LoopPart):
         has_quota = not limits.has_ceiling(pod) or limits.has_room(pod, self._reserved.demand_of(job, pod), QueueSums())
         if is_free and not has_quota:
             return _Review.CANNOT
-        if is_free and not self._called.get(first.uid):
+        if not is_free:
+            self._called.pop(first.uid, None)
+        elif not self._called.get(first.uid):
             # Its turn costs less than a trial, and usually ends the matter.
             self._call(first.uid, pod, current.now)
             return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
@@ -375,7 +380,6 @@ class Reservations(LoopPart):
         progress = now if known is None or is_moved else known.progress
         counted = dict(room.pods) if room.is_counted else {}
         job = self._jobs[key] = ReservingJob(job=key, pod=first.uid, progress=progress, counted=counted)
-        self._called.pop(first.uid, None)
         if is_moved:
             self._queue.retry(preemptor.pods[:1], now)
         is_ahead = terms.lent_until is not None and now < terms.lent_until

@@ -147,7 +147,8 @@ class SpareSearch(LoopPart):
         if found is not None:
             spares = trial.holds_at(found.assignments, (one.uid for one in found.pods if one.pod.spec.node_name))
         evictions = [] if found is None else list(self._evictions(holds, found, now))
-        if spares:
+        # With places for only some members, the gang is searched for again, and finds those that it has.
+        if any(cluster.holds.get(one.key) != one for one in spares):
             self.replacements.move(job.key, spares)
         return evictions
 
