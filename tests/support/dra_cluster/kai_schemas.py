@@ -55,11 +55,13 @@ def kai_schema(api: ApiClient, kind: str, release: str = "") -> Iterator[None]:
             theirs[0]["schema"] = yaml.load(whole.read_text(), yaml.CSafeLoader)["spec"]["versions"][0]["schema"]
         _take_back_to(release, theirs[0]["schema"]["openAPIV3Schema"]["properties"]["spec"])
 
+    version, spec = f"scheduling.run.ai/{ours[0]['name']}", PRUNED_SPECS[kind]
+    resource = f"{version}/{kind.lower()}s"
+
     def prunes() -> bool | None:
-        version, spec = f"scheduling.run.ai/{ours[0]['name']}", PRUNED_SPECS[kind]
         body = {"apiVersion": version, "kind": kind, "metadata": {"name": "p"}, "spec": spec}
         namespace = "default" if definition["scope"] == "Namespaced" else None
-        path = path_of(f"{version}/{kind.lower()}s", namespace=namespace)
+        path = path_of(resource, namespace=namespace)
         try:
             return bool(spec.keys() - api.request("POST", f"{path}?dryRun=All", body)["spec"].keys())
         except ApiError as error:
@@ -68,13 +70,35 @@ def kai_schema(api: ApiClient, kind: str, release: str = "") -> Iterator[None]:
                 return None
             raise
 
-    api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
     try:
-        wait_until(prunes, "KAI's schema")
+        with _until_watches_end(api, resource):
+            api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": theirs}})
+            wait_until(prunes, "KAI's schema")
         yield
     finally:
-        api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
-        wait_until(lambda: prunes() is False, "our schema")
+        with _until_watches_end(api, resource):
+            api.patch(path_of(DEFINITIONS, name), {"spec": {"versions": ours}})
+            wait_until(lambda: prunes() is False, "our schema")
+
+
+@contextmanager
+def _until_watches_end(api: ApiClient, resource: str) -> Iterator[None]:
+    """After a change of a CRD, open watches go on for about a second, and prune what they show by the old schema."""
+
+    def opened() -> Iterator[object] | None:
+        events = api.watch(resource, parameters={"sendInitialEvents": "true", "resourceVersionMatch": "NotOlderThan"})
+        try:
+            return events if next(events)[0] != "ERROR" else None
+        except ApiError as error:
+            # The cache of a new schema is filled on its first use.
+            if error.code == HTTPStatus.TOO_MANY_REQUESTS:
+                return None
+            raise
+
+    events = wait_until(opened, f"a watch of {resource}")
+    yield
+    for _ in events:
+        pass
 
 
 def _keep_only(schema: Json, path: str, fields: str) -> None:
