@@ -103,6 +103,14 @@ CASES = {
     "it goes while its owner backs off": ("right", [*BROKEN, ev.BacksOff("v", 90), 70, *stale("v0")]),
     "it stays": ("part", [*BROKEN, 1000, ev.Stopped()]),
     "it stays while its owner backs off": ("", [*BROKEN, ev.BacksOff("v", 610), 670, *stale("v0")]),
+    "it stays while one of two Jobs backs off": (
+        "",
+        [*BROKEN, ev.BacksOff("v", 610), ev.BacksOff("v", 30), 670, *stale("v0")],
+    ),
+    "it goes while one of them does": (
+        "right",
+        [*BROKEN, ev.BacksOff("v", 610), ev.BacksOff("v", 30), 100, *stale("v0")],
+    ),
     "a whole gang goes as stale": ("right", [*GANG, 100, *stale("v0", "v1")]),
     "a gang whose minimum was raised stays": ("", [*GANG, ev.Needs("v", {"": 3}), 1000, ev.Stopped()]),
     "it goes as stale": ("right", [*GANG, ev.Needs("v", {"": 3}), 100, *stale("v0", "v1")]),

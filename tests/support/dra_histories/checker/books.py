@@ -120,7 +120,9 @@ class Books:
                 self._leave(pod)
                 pod.gang.members.remove(pod)
             case ev.BacksOff():
-                self._gang(event.gang).waits_until = event.until
+                # Each Job of a JobSet backs off by itself.
+                gang = self._gang(event.gang)
+                gang.waits_until = max(gang.waits_until, event.until)
             case ev.Down():
                 self.down_until = event.until
         if isinstance(event, ev.Bound | ev.Needs):
