@@ -2,7 +2,7 @@ import ast
 import re
 import sys
 import tomllib
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterator
 from graphlib import TopologicalSorter
 from importlib.metadata import packages_distributions
@@ -22,26 +22,13 @@ PACKAGES = (
     "scheduling/kube_cel",
     "scheduling/dra_deprecated",
     "scheduling/dra_scheduling",
+    "scheduling/dra_cli",
     "scheduling/dra_simulator",
     "binder/dra_kube",
     "binder/dra_access",
     "binder/dra_binder",
     "operator/dra_operator",
 )
-SAME_IN_EACH_PLACE = frozenset(
-    {
-        "__init__.py",
-        "__main__.py",
-        # What every role of the operator has.
-        "role.py",
-        "writer.py",
-        # What a feature gate asks of each package.
-        "consumable_capacity.py",
-        "node_allocatable_resources.py",
-        "partitionable_devices.py",
-    }
-)
-"""Names of files that mean the same wherever they are."""
 
 # One letter of each in brackets, so that this file does not hold what it looks for.
 REGISTRY = re.compile(r"py[p]i\.org|python[h]osted\.org|npm[j]s\.|proxy\.go[l]ang\.org|crates[.]io|repo1?\.[m]aven")
@@ -119,15 +106,10 @@ def test_a_public_class_has_its_name_for_itself() -> None:
     assert {name: places for name, places in homes.items() if len(places) > 1} == {}
 
 
-def test_a_file_has_its_name_for_itself_in_its_package() -> None:
-    homes: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
-    for name, path in product_modules():
-        package = next(one for one in PACKAGES if name.startswith(f"{one}/"))
-        is_mirror = name.startswith("scheduling/dra_scheduling/wire/")
-        if path.name not in SAME_IN_EACH_PLACE and not is_mirror:
-            homes[package, path.name].append(name)
+def test_no_folder_has_more_than_25_modules_side_by_side() -> None:
+    sizes = Counter(Path(name).parent for name, path in product_modules() if path.name != "__init__.py")
 
-    assert {name: places for name, places in homes.items() if len(places) > 1} == {}
+    assert {folder: size for folder, size in sizes.items() if size > 25} == {}
 
 
 def test_no_package_registry_is_named() -> None:

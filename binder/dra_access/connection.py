@@ -12,9 +12,9 @@ from urllib.parse import quote, urlsplit
 
 from dra_access.entries import AuthProvider, ClusterEntry, Context, Plugin, UserEntry, content_of
 from dra_access.errors import NoAccessError
+from dra_access.exec_plugins import Issued, run_plugin
 from dra_access.kubeconfig import UNUSABLE, find_context, read_again
-from dra_access.plugins import Issued, run_plugin
-from dra_access.providers import provided
+from dra_access.oidc_tokens import provided
 from dra_access.proxies import basic, is_loopback, proxy_for
 from dra_access.tls import tls_context
 

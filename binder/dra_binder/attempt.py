@@ -3,13 +3,15 @@
 import math
 
 from dra_binder.allocations import has_binding_conditions
-from dra_binder.barrier import RECHECK_SECONDS, Member
+from dra_binder.binding_conditions import NotReady, check_readiness, combine, latest, seconds_between
+from dra_binder.claim_locks import Turns
 from dra_binder.confirmation import usable_claims
-from dra_binder.conflicts import find_conflict
-from dra_binder.foreign import left_to_others
+from dra_binder.device_conflicts import find_conflict
+from dra_binder.foreign_requests import left_to_others
+from dra_binder.gang_barrier import RECHECK_SECONDS, Member
+from dra_binder.outcomes import GiveUp, Stop
 from dra_binder.plan import Bound, Plan, make_plan
 from dra_binder.prechecks import is_contended, is_written
-from dra_binder.preparation import NotReady, check_readiness, combine, latest, seconds_between
 from dra_binder.progress import Progress
 from dra_binder.steps import (
     bind,
@@ -19,11 +21,9 @@ from dra_binder.steps import (
     show_in_pod,
     show_taken_of_node,
 )
-from dra_binder.stops import GiveUp, Stop
-from dra_binder.turns import Turns
 from dra_binder.volume_steps import check_volumes, volume_readiness, write_volumes
-from dra_scheduling.model.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import PENDING, PREPARED
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 

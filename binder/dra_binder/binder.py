@@ -8,24 +8,24 @@ import msgspec
 from structlog.typing import FilteringBoundLogger
 
 from dra_binder.attempt import BindAttempt
-from dra_binder.barrier import Barriers, Verdict
+from dra_binder.claim_locks import Turns
 from dra_binder.evictions import Evicted, EvictionAttempt
-from dra_binder.foreign import Foreign
+from dra_binder.foreign_requests import Foreign
+from dra_binder.gang_barrier import Barriers, Verdict
+from dra_binder.outcomes import GiveUp, Gone, Retry, Stop, stop_after
 from dra_binder.plan import Bound, binding_state
 from dra_binder.ports import Ports
 from dra_binder.progress import Progress
+from dra_binder.rollback import Leftover, leftover_of, release, release_group_claims
 from dra_binder.settings import ATTEMPTS, DEFAULTS, BinderSettings, limit_of
+from dra_binder.startup_sweep import unneeded
 from dra_binder.steps import (
     read_pod,
 )
-from dra_binder.stops import GiveUp, Gone, Retry, Stop, stop_after
-from dra_binder.sweep import unneeded
-from dra_binder.turns import Turns
-from dra_binder.undo import Leftover, leftover_of, release, release_group_claims
 from dra_binder.volume_steps import release_volumes
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import RetryPolicy, retry
-from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.pods import Pod
 
 T = TypeVar("T")

@@ -1,14 +1,14 @@
 """Asks the API server before a bind is refused: the scheduler may have seen a release that the cache has not."""
 
 from dra_binder.allocations import devices_of
+from dra_binder.outcomes import GiveUp, Retry
 from dra_binder.plan import Bound, Plan, binding_state
 from dra_binder.ports import Ports
 from dra_binder.prechecks import Taken, refusal
+from dra_binder.rollback import find_claim
 from dra_binder.steps import read_claims, read_pod
-from dra_binder.stops import GiveUp, Retry
-from dra_binder.undo import find_claim
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_keys
 

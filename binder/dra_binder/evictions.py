@@ -5,15 +5,15 @@ from http import HTTPStatus
 
 import msgspec
 
-from dra_binder.barrier import RECHECK_SECONDS
+from dra_binder.binding_conditions import in_short, seconds_between
+from dra_binder.dry_run import quota_shortage, rehearse
+from dra_binder.gang_barrier import RECHECK_SECONDS
+from dra_binder.outcomes import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_binder.plan import Bound, binding_state
-from dra_binder.preparation import in_short, seconds_between
 from dra_binder.progress import Progress
-from dra_binder.rehearsal import quota_shortage, rehearse
 from dra_binder.steps import read_pod
-from dra_binder.stops import TRANSIENT, GiveUp, Retry, Stop, stop_after
 from dra_kube.errors import ApiError, BudgetError, ConflictError, MissingError, UnclearError
-from dra_scheduling.model.bindrequests import PENDING, BindPromise, Victim
+from dra_scheduling.model.crds.bindrequests import PENDING, BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 
 NEEDS_DELETE = "DRA_BUDGETS=best-effort needs a binder that may delete pods (manifests/overlays/best-effort-budgets)"

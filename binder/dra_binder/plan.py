@@ -6,16 +6,9 @@ from collections.abc import Iterable
 
 import msgspec
 
-from dra_binder.stops import GiveUp, Gone, Retry, Stop
+from dra_binder.outcomes import GiveUp, Gone, Retry, Stop
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.bindrequests import (
-    BindRequest,
-    BindRequestSpec,
-    ExtendedResourceClaimAllocation,
-    GroupClaims,
-    VolumeBinding,
-)
 from dra_scheduling.model.claims import (
     CLAIM_FINALIZER,
     EXTENDED_CLAIM_ANNOTATION,
@@ -27,7 +20,15 @@ from dra_scheduling.model.claims import (
     ResourceClaimConsumerReference,
     ResourceClaimSpec,
 )
+from dra_scheduling.model.crds.bindrequests import (
+    BindRequest,
+    BindRequestSpec,
+    ExtendedResourceClaimAllocation,
+    GroupClaims,
+    VolumeBinding,
+)
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.revocations import is_revoked
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import (
     NodeAllocatableResourceClaimStatus,
@@ -36,7 +37,6 @@ from dra_scheduling.model.pods import (
     claim_keys,
     claim_names,
 )
-from dra_scheduling.model.revocations import is_revoked
 
 SPECIAL_INFIX = "-extended-resources-"
 NAME_LENGTH = 63

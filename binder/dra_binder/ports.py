@@ -12,8 +12,8 @@ from typing import NamedTuple, Protocol
 import msgspec
 
 from dra_deprecated.old_ports import NO_PORT, adapt_old_ports
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim

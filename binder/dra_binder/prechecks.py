@@ -3,20 +3,20 @@
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 
 from dra_binder.allocations import clash, classes_of, devices_of, is_reserved_for, is_same_allocation, is_same_requests
-from dra_binder.conflicts import drawn
+from dra_binder.device_conflicts import drawn
+from dra_binder.outcomes import GiveUp, Retry
 from dra_binder.plan import Plan, RegularClaim, binding_state, unknown_request
 from dra_binder.ports import Presence, View
-from dra_binder.stops import GiveUp, Retry
 from dra_scheduling.extended_resources.resource_names import is_extended_name
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import (
     EXTENDED_CLAIM_ANNOTATION,
     MAX_CONSUMERS_PER_CLAIM,
     AllocationResult,
     ResourceClaim,
 )
-from dra_scheduling.model.fractions import FRACTION_TYPES, INSTEAD, fraction_problem
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.fractions import FRACTION_TYPES, INSTEAD, fraction_problem
 from dra_scheduling.model.pods import Node, claim_keys
 
 

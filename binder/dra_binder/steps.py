@@ -5,22 +5,22 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from dra_binder.allocations import classes_of, devices_of, has_binding_conditions, is_reserved_for, reserved
-from dra_binder.conflicts import find_conflict
+from dra_binder.device_conflicts import find_conflict
+from dra_binder.outcomes import GiveUp, Retry, Stop
 from dra_binder.plan import Bound, Plan, RegularClaim, binding_state, special_claim, special_names
 from dra_binder.ports import PodBinder, Ports
 from dra_binder.prechecks import is_reusable, special_claims, unusable
+from dra_binder.rollback import discard
 from dra_binder.settings import BinderSettings
-from dra_binder.stops import GiveUp, Retry, Stop
-from dra_binder.undo import discard
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
 from dra_kube.retry import Backoff
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import CLAIM_FINALIZER, AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kept_queue import kept_queue, with_kept_queue
+from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
+from dra_scheduling.model.metadata.revocations import revocation_of
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.revocations import revocation_of
 
 MAX_CONFLICTS = 5
 LAST_DECISION = "dra-scheduler.dev/last-decision"

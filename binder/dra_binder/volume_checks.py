@@ -5,9 +5,9 @@ The protocol and the first part of each message are those of kube-scheduler's Vo
 
 import msgspec
 
+from dra_binder.outcomes import GiveUp
 from dra_binder.plan import Plan, PlannedVolume
 from dra_binder.ports import View
-from dra_binder.stops import GiveUp
 from dra_scheduling.model.persistent_volumes import BOUND, LOST, PersistentVolume, PersistentVolumeClaim
 
 

@@ -8,14 +8,14 @@ from collections.abc import Awaitable, Callable, Container
 from contextlib import suppress
 from typing import TypeVar
 
+from dra_binder.binding_conditions import NotReady, in_short
+from dra_binder.outcomes import GiveUp, Retry
 from dra_binder.plan import Plan, PlannedVolume
 from dra_binder.ports import SELECTED_BY_BINDER, Ports, View, WaitCause
-from dra_binder.preparation import NotReady, in_short
-from dra_binder.stops import GiveUp, Retry
-from dra_binder.undo import MAX_CONFLICTS
+from dra_binder.rollback import MAX_CONFLICTS
 from dra_binder.volume_checks import ObservedVolume, check_progress, check_writable
 from dra_kube.errors import ConflictError, MissingError
-from dra_scheduling.model.bindrequests import BindRequest, VolumeBinding
+from dra_scheduling.model.crds.bindrequests import BindRequest, VolumeBinding
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import AVAILABLE, BOUND_BY_CONTROLLER
 

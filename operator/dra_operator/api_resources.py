@@ -4,20 +4,20 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from dra_kube.resources import Kind, Resource
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.device_usage import DeviceUsage
-from dra_scheduling.model.eviction_records import EvictionRecord
-from dra_scheduling.model.holds import HoldSet
-from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import CSINode
 

@@ -5,7 +5,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from dra_kube.api import Json
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 
 _Terms = dict[Literal["quota", "limit", "overQuotaWeight"], Annotated[float, msgspec.Meta(ge=-1)]]
 _Resources = dict[Literal["gpu", "cpu", "memory"], _Terms]

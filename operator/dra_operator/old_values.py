@@ -9,8 +9,8 @@ from dra_operator.api_resources import BY_KIND
 from dra_operator.metrics import DEVICES
 from dra_operator.providers import ProviderMachine, writer
 from dra_operator.roles.kwok.objects import provider_id
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob, Deployment
 from kube_cel.quantity import Quantity

@@ -15,7 +15,7 @@ from dra_operator.api.client import HttpApi, Transport
 from dra_operator.api.credentials import Access, NoAccessError, open_connection
 from dra_operator.api.discovery import optional, too_old, unserved
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Election, Leadership, has_work, leader_name, provider_role
+from dra_operator.api.leader_election import Election, Leadership, has_work, leader_name, provider_role
 from dra_operator.api.permissions import (
     Permission,
     kinds_of_provider,
@@ -28,24 +28,24 @@ from dra_operator.api_resources import LAUNCHER_KINDS, WatchedKinds
 from dra_operator.host import HOST, OperatorHost, monotonic
 from dra_operator.logs import announce, log
 from dra_operator.metrics import DEVICES, PUBLISHED_DEVICES, WATCH_VERSION
-from dra_operator.pacing import Clock, LevelGate
 from dra_operator.probes import HttpServer
 from dra_operator.providers import MachineProvider
 from dra_operator.providers.launcher import Launcher
+from dra_operator.rate_limiting import Clock, LevelGate
 from dra_operator.roles.binder.role import BinderRole, EventReport
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.cluster_api.role import ClusterApiRole, management_connection
 from dra_operator.roles.kwok.role import KwokRole
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.roles.podgroups.role import PodGroupsRole
-from dra_operator.roles.scheduler.leaderless_shards import LeaderlessShards
-from dra_operator.roles.scheduler.pod_status import PodStatusWriter
+from dra_operator.roles.scheduler.leadership.leaderless_shards import LeaderlessShards
 from dra_operator.roles.scheduler.role import SchedulerRole
+from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
 from dra_operator.settings import Role, Settings
-from dra_operator.watch.audit import Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.device_problems import DeviceProblems
 from dra_operator.watch.intake import BadInput, CacheListener, Intake, PodRefused, UnusableListener
+from dra_operator.watch.resync import Audit
 from dra_operator.watch.session import open_session
 from dra_operator.watch.shard_intake import ShardIntake
 from dra_operator.watch.tuning import WATCH_SECONDS

@@ -29,10 +29,10 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU_TEXT
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.cycle.allocate import DEFAULT_BACKOFF_LIMIT
-from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS
-from dra_scheduling.cycle.reserve import DEFAULT_WAIT
-from dra_scheduling.cycle.unready_gangs import NO_TIMEOUT
-from dra_scheduling.jobs.owner_kinds import FURTHER_KIND
+from dra_scheduling.cycle.gang_health.held_replacements import DEFAULT_SECONDS
+from dra_scheduling.cycle.gang_health.unready_gangs import NO_TIMEOUT
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
+from dra_scheduling.jobs.owners.owner_kinds import FURTHER_KIND
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.model.shards import SHARD_LABEL, SHARD_NAME, Shard
 from dra_scheduling.victims.settings import DEFAULT_EVICTION, TAINT_KEY, BudgetPolicy, EvictionMode, Prefer

@@ -176,9 +176,9 @@ class OldNodeIndex:
 
     def machines_in_use(self: Any) -> Any:
         """Return how many machines there are of each offering."""
-        reservations = import_module("dra_scheduling.inventory.reservations")
+        reservations = import_module("dra_scheduling.inventory.capacity_reservations")
         warn("NodeIndex", "machines_in_use", f"{reservations.__name__}.machines_in_use")
-        claims = self._cache.of_kind(import_module("dra_scheduling.model.nodeclaims").NodeClaim)
+        claims = self._cache.of_kind(import_module("dra_scheduling.model.crds.nodeclaims").NodeClaim)
         nodes = self._cache.of_kind(import_module("dra_scheduling.model.pods").Node)
         return reservations.machines_in_use(claims, nodes)
 

@@ -18,12 +18,18 @@ def _rows(file: str) -> list[str]:
 
 @cache
 def moved() -> dict[str, dict[str, tuple[str, str]]]:
-    """Return for each old module its names, each with today's module and name."""
+    """Return for each module the names that have left it, each with today's module and name."""
     table: dict[str, dict[str, tuple[str, str]]] = {}
     for old, new, *names in map(str.split, _rows("moved.txt")):
-        pairs = (name.partition("=") for name in names)
-        table.setdefault(old, {}).update({name: (new, today or name) for name, _, today in pairs})
+        for name, _, today in (name.partition("=") for name in names):
+            table.setdefault(old, {})[name] = (new, today or name)
     return table
+
+
+@cache
+def aliases() -> dict[str, str]:
+    """Return today's name of each module that has moved as a whole."""
+    return {old: new for old, new, *names in map(str.split, _rows("moved.txt")) if not names}
 
 
 @cache
@@ -64,7 +70,7 @@ class _OldModules:
     def find_spec(self, name: str, *_: object) -> ModuleSpec | None:
         if not name.startswith(self._prefix):
             return None
-        known = moved().keys() | dropped().keys()
+        known = aliases().keys() | moved().keys() | dropped().keys()
         is_package = any(old.startswith(f"{name}.") for old in known)
         is_known = is_package or name in known
         return ModuleSpec(name, self, is_package=is_package) if is_known else None  # type: ignore[arg-type]
@@ -73,8 +79,14 @@ class _OldModules:
         return None
 
     def exec_module(self, module: ModuleType) -> None:
-        vars(module)["__all__"] = sorted({*moved().get(module.__name__, ()), *dropped().get(module.__name__, ())})
-        keep_old_names(module.__name__)
+        name = module.__name__
+        if new := aliases().get(name):
+            warnings.warn(f"{name} is deprecated: use {new}", DeprecationWarning, stacklevel=2)
+            # The same object, so that a program which sets one of its constants still has an effect.
+            sys.modules[name] = import_module(new)
+        else:
+            vars(module)["__all__"] = sorted({*moved().get(name, ()), *dropped().get(name, ())})
+        keep_old_names(new or name)
 
 
 def keep_old_modules(package: str) -> None:

@@ -1,4 +1,4 @@
-"""The command line: plays the scheduler on files, and explains a live cluster."""
+"""`testing`, for programs on the library, and the former paths of `dra_cli`."""
 
 from dra_deprecated.old_places import keep_old_modules
 

@@ -1,93 +1,11 @@
-"""`dra`: the command line, also as `kubectl dra`."""
+"""`python -m dra_simulator`, the former way to start `dra`."""
 
-import argparse
-import gc
-import os
 import sys
-from collections.abc import Callable, Sequence
-from contextlib import redirect_stderr
-from functools import cache
-from importlib import import_module
-from pathlib import Path
-from typing import TextIO
 
-from dra_simulator import completion
-from dra_simulator.arguments import ALL_COMMANDS, parser
-from dra_simulator.escaping import EscapingStream
-from dra_simulator.own_commands import COMPLETE
-from dra_simulator.problems import InputProblem, UnusableInputError
+from dra_cli.__main__ import main
+from dra_deprecated.old_places import keep_old_names
 
-COMMANDS = {command.name: command.run for command in ALL_COMMANDS}
-PLUGIN = "kubectl-dra"
-UNUSABLE, INTERRUPTED = 2, 130
-# Making the parser takes longer than a small simulation, which counts where a program calls `main` again and again.
-_parser = cache(parser)
-
-
-def main(argv: Sequence[str] | None = None) -> int:
-    """Run one command and return its exit code."""
-    for stream in (sys.stdout, sys.stderr):
-        _accept_any_text(stream)
-    # A run ends before garbage matters, and looking for it among a whole cluster's objects takes half of the time.
-    gc.disable()
-    try:
-        code = _run(sys.argv[1:] if argv is None else argv)
-        sys.stdout.flush()
-    except KeyboardInterrupt:
-        return INTERRUPTED
-    except BrokenPipeError:
-        # Whoever read the output has seen enough.
-        _write_no_more()
-        return 0
-    except OSError as error:
-        _write_no_more()
-        message = f"expected an output that can be written: {error.strerror}"
-        sys.stderr.write(f"{InputProblem('standard output', 'file', '-', message)}\n")
-        return UNUSABLE
-    finally:
-        gc.enable()
-    return code
-
-
-def _run(argv: Sequence[str]) -> int:
-    if argv and argv[0] == COMPLETE:
-        return completion.main(argv[1:])
-    arguments = _parser(_program()).parse_args(argv)
-    # Help and mistyped words need not wait for what the commands import.
-    module, function = COMMANDS[arguments.command].split(":")
-    run: Callable[[argparse.Namespace], int] = getattr(import_module(module), function)
-    try:
-        with redirect_stderr(EscapingStream(sys.stderr)):
-            return run(arguments)
-    except UnusableInputError as error:
-        sys.stderr.writelines(f"{problem}\n" for problem in error.problems)
-        return UNUSABLE
-    except RecursionError:
-        # Parameters of drivers are never looked into, so only writing them shows how deep they are.
-        sys.stderr.write(f"{InputProblem('input', 'object', '$', 'expected less deep nesting')}\n")
-        return UNUSABLE
-    except MemoryError:
-        # Told outside of this block, whose traceback holds all that memory.
-        pass
-    sys.stderr.write(f"{InputProblem('input', 'object', '-', 'expected what fits in the memory of this process')}\n")
-    return UNUSABLE
-
-
-def _write_no_more() -> None:
-    """Let what Python still wants to flush go nowhere."""
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-
-
-def _program() -> str:
-    return "kubectl dra" if Path(sys.argv[0]).name == PLUGIN else "dra"
-
-
-def _accept_any_text(stream: TextIO) -> None:
-    """Let names that the stream's encoding cannot express come out escaped."""
-    reconfigure = getattr(stream, "reconfigure", None)
-    if reconfigure is not None:
-        reconfigure(errors="backslashreplace")
-
+keep_old_names(__name__)
 
 if __name__ == "__main__":
     sys.exit(main())

@@ -4,6 +4,7 @@
 Derivation; `evaluate` asks it about one DeviceView at a time.
 """
 
+from dra_deprecated.old_places import keep_old_modules
 from kube_cel.device import AttributeValue, DeviceView
 from kube_cel.error_hints import error_text
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
@@ -30,3 +31,5 @@ __all__ = [
     "error_text",
     "estimate_cost",
 ]
+
+keep_old_modules(__name__)

@@ -9,13 +9,13 @@ from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
 from kube_cel import evaluation
+from kube_cel.cost.runtime_cost import CALL_COSTS
 from kube_cel.device import FIELDS
 from kube_cel.emit_base import EmitterBase, Mode, Variable
 from kube_cel.emit_comparisons import comparison
 from kube_cel.errors import EvaluationError
-from kube_cel.functions_text import compiled
-from kube_cel.library import FUNCTIONS
-from kube_cel.runtime_cost import CALL_COSTS
+from kube_cel.functions.library import FUNCTIONS
+from kube_cel.functions.strings import compiled
 from kube_cel.tree import (
     AND,
     CONDITIONAL,

@@ -6,7 +6,7 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from kube_cel.library import FUNCTIONS
+from kube_cel.functions.library import FUNCTIONS
 from kube_cel.tree import SyntaxNode
 from kube_cel.typecheck import Typed
 from kube_cel.types import Kind

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NoReturn
 
+from kube_cel.cost.runtime_cost import CALL_COSTS
 from kube_cel.device import FIELDS, AttributeValue, DeviceView
 from kube_cel.errors import CelErrorKind, CostExceededError, EvaluationError, no_such_overload
-from kube_cel.functions_text import text
+from kube_cel.functions.strings import text
 from kube_cel.operators import MAPS, contained, has_key, index, optional_index
-from kube_cel.runtime_cost import CALL_COSTS
 from kube_cel.semver import Version
 from kube_cel.values import ABSENT, Maybe, UInt, Value, type_name
 

@@ -7,10 +7,10 @@ from itertools import accumulate
 from typing import Generic, TypeVar
 
 from kube_cel.codegen import Ending, assemble
+from kube_cel.cost.estimate import COST_LIMIT, estimate
 from kube_cel.device import AttributeValue, DeviceView
 from kube_cel.emit_base import Mode
 from kube_cel.errors import CelErrorKind, CompileError, EvaluationError
-from kube_cel.estimate import COST_LIMIT, estimate
 from kube_cel.evaluation import CostBudget, attribute_value, verdict
 from kube_cel.parser import parse
 from kube_cel.reads import Read, reads

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from kube_cel.signatures import Signature, signatures
+from kube_cel.functions.signatures import Signature, signatures
 from kube_cel.tree import (
     AND,
     OPTIONAL_SELECT,

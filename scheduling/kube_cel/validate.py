@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 
 from kube_cel.errors import EvaluationError
-from kube_cel.functions_format import KNOWN_CLAUSES, format_clauses
-from kube_cel.functions_text import compiled
-from kube_cel.library import FUNCTIONS
+from kube_cel.functions.library import FUNCTIONS
+from kube_cel.functions.string_format import KNOWN_CLAUSES, format_clauses
+from kube_cel.functions.strings import compiled
 from kube_cel.tree import Call, ListLiteral, Literal, MapLiteral, SourceError, SyntaxNode, walk
 from kube_cel.typecheck import Typed
 from kube_cel.types import Kind

@@ -150,7 +150,7 @@ def test_a_failing_plugin_is_not_run_for_every_request(tmp_path: Path) -> None:
 
 
 def test_a_plugin_that_nobody_attends_has_a_time_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("dra_access.plugins.UNATTENDED_SECONDS", 0.2)
+    monkeypatch.setattr("dra_access.exec_plugins.UNATTENDED_SECONDS", 0.2)
     monkeypatch.setattr("sys.stderr", io.StringIO())
     user = {"exec": {"apiVersion": V1, "command": "sleep", "args": ["600"]}}
 

@@ -14,6 +14,8 @@ from aiohttp import web
 from dra_access.connection import connect
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import dra
+from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.terminal.problems import UnusableInputError
 from dra_cluster.logins import V1, LoginPlugin, tunnelling, write_kubeconfig
 from dra_cluster.operators import PRELOADED, Operators, RunningOperator
 from dra_cluster.world import World
@@ -31,8 +33,6 @@ from dra_operator.api.credentials import Access
 from dra_operator.watch.session import open_session
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.pods import Pod
-from dra_simulator.access import LiveCluster
-from dra_simulator.problems import UnusableInputError
 from dra_tools.programs import program
 
 REVIEWS = "/apis/authentication.k8s.io/v1/selfsubjectreviews"
@@ -326,7 +326,7 @@ def test_dra_lists_again_after_a_watch_has_expired(tmp_path: Path, monkeypatch: 
         listed("9", same="1", changed="8"),
         (403, {"message": "pods is forbidden"}),
     ]
-    monkeypatch.setattr("dra_simulator.access.PAUSE_SECONDS", 0)
+    monkeypatch.setattr("dra_cli.sources.live_cluster.PAUSE_SECONDS", 0)
     monkeypatch.setattr(HttpFront, "answer", lambda *_: answers.pop(0))
     seen: list[tuple[str, bool]] = []
     with HttpFront([]) as server, pytest.raises(UnusableInputError, match="pods is forbidden"):

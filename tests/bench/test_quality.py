@@ -5,7 +5,7 @@ import pytest
 
 from dra_bench import failure_costs, generated_traces, quality, reference_policies, weeks
 from dra_bench.reference_policies import POLICIES
-from dra_simulator.job_tables.rows import JobRow
+from dra_cli.simulation.job_tables.rows import JobRow
 
 HOUR = 3_600
 # On one node: half of it is busy for 10 s, the whole is wanted, and two small jobs follow, of which one ends in time.

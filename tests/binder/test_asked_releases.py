@@ -5,11 +5,11 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from dra_binder.turns import Turns
-from dra_binder.undo import release_as_asked
+from dra_binder.claim_locks import Turns
+from dra_binder.rollback import release_as_asked
 from dra_binding.gang_world import GangWorld
-from dra_scheduling.model.bindrequests import GroupClaims
-from dra_scheduling.model.claim_releases import ClaimRelease
+from dra_scheduling.model.crds.bindrequests import GroupClaims
+from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.pods import PodSchedulingGroup
 
 

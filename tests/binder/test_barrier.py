@@ -8,8 +8,16 @@ from msgspec.structs import replace
 
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, special
-from dra_scheduling.model.bindrequests import FAILED, PENDING, PREPARED, SUCCEEDED, BindGang, BindRequest, GroupClaims
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import (
+    FAILED,
+    PENDING,
+    PREPARED,
+    SUCCEEDED,
+    BindGang,
+    BindRequest,
+    GroupClaims,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule
 

@@ -8,9 +8,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_binder.binder import Ending, Failed
-from dra_binder.conflicts import find_conflict
+from dra_binder.device_conflicts import find_conflict
 from dra_binder.plan import Bound
-from dra_binder.undo import Leftover
+from dra_binder.rollback import Leftover
 from dra_binding.world import LOG, NODE, POD, SPECIAL_REQUEST, World, allocation, device
 from dra_builders.values import GPU_CLASS, NAMESPACE, allocated, claim, pod, request
 from dra_scheduling.model.claims import ResourceClaim

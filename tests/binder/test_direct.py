@@ -5,9 +5,9 @@ from contextlib import suppress
 import pytest
 from msgspec.structs import replace
 
-from dra_binder.direct import DirectBind, DirectPorts
+from dra_binder.outcomes import GiveUp, Gone
+from dra_binder.plain_pods import DirectBind, DirectPorts
 from dra_binder.plan import Bound
-from dra_binder.stops import GiveUp, Gone
 from dra_builders.values import container, pod
 from dra_kube.errors import ConflictError, error_of
 from dra_operating.objects import at

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_binding.gang_world import GangWorld
 from dra_binding.world import NAMESPACE, NODE
-from dra_scheduling.model.bindrequests import FAILED, PENDING, RECLAIM, BindGang, BindPromise, BindRequest, Victim
+from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, RECLAIM, BindGang, BindPromise, BindRequest, Victim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Fault, FaultRule

@@ -7,7 +7,7 @@ from hypothesis import strategies as st
 
 from dra_binding.drivers import ATTACHED, BROKEN, add_waiting, later, say
 from dra_binding.world import GENERATED, NODE, POD, World
-from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest
 from dra_simulator.testing.faults import Crash, Fault, FaultRule
 
 RULES = st.lists(

@@ -2,8 +2,8 @@
 
 import msgspec
 
-from dra_binder.turns import Turns
-from dra_binder.undo import Leftover, discard, release
+from dra_binder.claim_locks import Turns
+from dra_binder.rollback import Leftover, discard, release
 from dra_binding.world import World
 from dra_scheduling.model.claims import ResourceClaim
 

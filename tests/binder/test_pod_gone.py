@@ -4,13 +4,13 @@ import msgspec
 import pytest
 
 from dra_binder.binder import Failed
+from dra_binder.outcomes import Gone
 from dra_binder.plan import Bound
-from dra_binder.stops import Gone
 from dra_binding.world import GENERATED, LOG, NODE, POD, World, allocation, bind_request, device
 from dra_builders.values import claim, pod, request
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_simulator.testing.faults import Fault, FaultRule
 

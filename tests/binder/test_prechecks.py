@@ -9,11 +9,8 @@ from dra_binder.ports import Presence
 from dra_binding.world import GENERATED, NODE, POD, SPECIAL_REQUEST, World, allocation, bind_request, device, special
 from dra_builders.values import allocated, claim, container, node, pod, request, templated_pod
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.bindrequests import (
-    BindRequest,
-    ResourceClaimAllocation,
-)
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 

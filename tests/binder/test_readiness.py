@@ -6,8 +6,8 @@ import msgspec
 import pytest
 
 from dra_binder.binder import Failed
+from dra_binder.outcomes import Gone
 from dra_binder.plan import Bound
-from dra_binder.stops import Gone
 from dra_binding.drivers import (
     ATTACHED,
     BROKEN,
@@ -20,8 +20,8 @@ from dra_binding.drivers import (
 )
 from dra_binding.world import NODE, POD, World, allocation, bind_request, device
 from dra_builders.values import claim, pod, request, reserved_for
-from dra_scheduling.model.bindrequests import FAILED, PENDING, SUCCEEDED, BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
+from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node
 from dra_simulator.testing.faults import TRANSIENT_FAULTS, Crash, Fault, FaultRule

@@ -16,13 +16,13 @@ from dra_controlplane.client import ApiError as ClientError
 from dra_kube.api import Json
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubePods
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import (
     CLAIM_FINALIZER,
     MAX_CONSUMERS_PER_CLAIM,
     ResourceClaim,
     ResourceClaimStatus,
 )
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as, write
 from dra_simulator.testing.fake_ports import InMemoryBindRequests, InMemoryClaims, InMemoryPods

@@ -1,7 +1,7 @@
 import pytest
 
+from dra_binder.outcomes import GiveUp, Retry, stop_after
 from dra_binder.settings import limit_of
-from dra_binder.stops import GiveUp, Retry, stop_after
 from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
 
 

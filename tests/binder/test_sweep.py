@@ -3,10 +3,10 @@
 import msgspec
 import pytest
 
-from dra_binder.sweep import Remains, sweep
+from dra_binder.startup_sweep import Remains, sweep
 from dra_binding.world import GENERATED, POD, World
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 

@@ -13,7 +13,7 @@ from dra_builders.storage_manifests import csi_volume, mounts, volume_claim
 from dra_builders.values import claim, node, request
 from dra_cases.case_files import load_yaml
 from dra_kube.api import Json
-from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import BIND_COMPLETED, PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod

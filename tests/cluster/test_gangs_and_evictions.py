@@ -17,6 +17,8 @@ from dra_binder.steps import LAST_DECISION
 from dra_builders import manifests
 from dra_builders.large_promises import large_promise
 from dra_cases.web_sites import site_of_objects
+from dra_cli.emulation.disruption_controller import status_of
+from dra_cli.reports.eviction_history import Eviction, recent_evictions
 from dra_cluster import admission
 from dra_cluster.apart import group_api
 from dra_cluster.cluster import Cluster
@@ -30,14 +32,12 @@ from dra_cluster.world import World, consumers, devices
 from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.waiting import wait_until
 from dra_oracle.answers import unpacked
-from dra_scheduling.disruption.pod_budgets import PodBudgets
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.eviction_events import EVENT_SELECTOR, EvictionEvent
-from dra_scheduling.model.evictions import PodDisruptionBudget
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as, write
-from dra_simulator.budget_status import status_of
-from dra_simulator.eviction_history import Eviction, recent_evictions
 
 RELEASE_0_1_0 = "7817166"
 BEST_EFFORT_ACCESS = Path(__file__).parents[2] / "manifests/overlays/best-effort-budgets/access.yaml"

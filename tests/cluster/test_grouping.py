@@ -21,7 +21,7 @@ from dra_controlplane.client import ApiError, Json, path_of
 from dra_controlplane.installation import DEFINITIONS
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
 GROUPS = "scheduling.run.ai/v2alpha2/podgroups"
 MINIMUM = "kai.scheduler/batch-min-member"

@@ -16,7 +16,7 @@ from dra_cluster.operators import Operators, RunningOperator
 from dra_cluster.planning import Planning
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
-from dra_scheduling.cycle.replay import replay
+from dra_scheduling.cycle.recording.replay import replay
 
 CREATE = Match(method="POST", path=r"/nodeclaims$")
 

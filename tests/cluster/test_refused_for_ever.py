@@ -8,7 +8,7 @@ from dra_cluster.faults import Match, answer
 from dra_cluster.proxy import Proxy
 from dra_cluster.world import World
 from dra_controlplane.waiting import wait_until
-from dra_scheduling.cycle.queue import backoff
+from dra_scheduling.cycle.pending.scheduling_queue import backoff
 
 TRIES = 4
 # Statuses say when something failed in whole seconds.

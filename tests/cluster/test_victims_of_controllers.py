@@ -14,8 +14,8 @@ from dra_cluster.operators import RunningOperator
 from dra_cluster.witness import Witness, leftovers
 from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import path_of
-from dra_scheduling.cycle.replay import replay
-from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION
+from dra_scheduling.cycle.recording.replay import replay
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION
 
 pytestmark = pytest.mark.controlplane
 

@@ -9,8 +9,8 @@ import pytest
 import yaml
 
 from dra_cases.command import dra
+from dra_cli.arguments import parser
 from dra_docs import MANUAL, PAGES, ROOT, blocks, text_of
-from dra_simulator.arguments import parser
 
 
 def commands(page: str) -> Iterator[list[str]]:

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from dra_checkout import FOLDERS, project_files
+from dra_cli.reports.explain.remedies import POD_REMEDIES, REMEDIES
 from dra_docs import MANUAL, PAGES, ROOT, code_spans, prose, text_of
 from dra_operator.settings import SETTINGS
-from dra_simulator.explain.remedies import POD_REMEDIES, REMEDIES
 
 LIBRARY = ROOT / "scheduling/dra_scheduling"
 PRODUCT = ("scheduling", "binder", "operator")
@@ -62,10 +62,11 @@ def anchors(page: Path) -> set[str]:
 
 def reasons() -> Iterator[str]:
     modules = project_files(LIBRARY, "*.py")
-    sources = {path.name: path.read_text() for path in modules if path.parent.name not in NOT_OF_PODS}
+    paths = {path.relative_to(LIBRARY).as_posix(): path for path in modules}
+    sources = {name: path.read_text() for name, path in paths.items() if name.split("/")[0] not in NOT_OF_PODS}
     for text in sources.values():
         yield from REASON.findall(text)
-    for name in ("allocation_refusals.py", "claim_validation.py"):
+    for name in ("allocation/allocation_refusals.py", "allocation/claims/validation.py"):
         yield from CONSTANT.findall(sources[name])
     yield from (*REMEDIES, *POD_REMEDIES)
 

@@ -7,7 +7,7 @@ import pytest
 from dra_cases.case_files import load_yaml
 from dra_controlplane.client import Json
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 
 CRD = Path(__file__).parents[2] / "crds/scheduling.run.ai_bindrequests.yaml"
 

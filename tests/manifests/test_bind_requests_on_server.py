@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.wire import read_as, write
 
 Send = Callable[[Json], Json]

@@ -9,6 +9,8 @@ import pytest
 import yaml
 
 from dra_checkout import project_files
+from dra_cli.commands.install.run import operator_objects
+from dra_cli.commands.install.shard_objects import with_shards
 from dra_controlplane.client import Json
 from dra_controlplane.installation import CRDS, ROOT, documents
 from dra_manifests.chart import CHART, MANIFESTS, WITHOUT_CRDS, RefusedValuesError, render
@@ -20,10 +22,8 @@ from dra_operator.api.permissions import needed
 from dra_operator.default_queue import default_queue_of
 from dra_operator.metrics import METRICS, PREFIX
 from dra_operator.settings import Settings
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
-from dra_simulator.install.install_command import operator_objects
-from dra_simulator.install.shard_objects import with_shards
 from dra_tools.programs import program
 
 REMEDY = "make manifests"

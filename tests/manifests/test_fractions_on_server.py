@@ -8,7 +8,7 @@ import yaml
 
 from dra_controlplane.client import ApiClient, ApiError, Json
 from dra_controlplane.installation import fraction_policies
-from dra_scheduling.model.fractions import fraction_request, with_fraction_claim
+from dra_scheduling.model.metadata.fractions import fraction_request, with_fraction_claim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read_as
 

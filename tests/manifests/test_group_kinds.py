@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from dra_cli.manifests.crd_schema import refused_by_schema
 from dra_controlplane.client import ApiError, Json
-from dra_simulator.crd_schema import refused_by_schema
 
 VERSIONS = {"PodGroup": "scheduling.run.ai/v2alpha2", "Topology": "kai.scheduler/v1alpha1"}
 CASES = [

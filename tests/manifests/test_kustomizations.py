@@ -6,13 +6,13 @@ import pytest
 import yaml
 
 from dra_checkout import ROOT, project_files
+from dra_cli.commands.uninstall.run import INSTALLED
 from dra_controlplane.client import Json
 from dra_controlplane.installation import resources
 from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_manifests.rendered_files import OVERLAYS
 from dra_operator.settings import SETTINGS, Settings
 from dra_scheduling import __version__
-from dra_simulator.install.uninstall_command import INSTALLED
 from dra_tools.programs import program
 
 FOLDERS = sorted(path.parent for path in project_files(ROOT / "manifests", "kustomization.yaml"))

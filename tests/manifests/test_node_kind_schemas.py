@@ -6,9 +6,9 @@ import pytest
 from dra_cases.case_files import load_yaml
 from dra_controlplane.client import Json
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 
 CRDS = Path(__file__).parents[2] / "crds"
 KINDS = [

@@ -7,8 +7,8 @@ import yaml
 
 from dra_controlplane.client import ApiClient, ApiError, Json, path_of
 from dra_scheduling.instancetypes import Expanded, expand, status_of
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.wire import read, read_as, write, write_value
 
 Send = Callable[[Json], Json]

@@ -8,7 +8,7 @@ from dra_kube.resources import Resource
 from dra_operator.api.permissions import Permission, needed
 from dra_operator.api_resources import OPTIONAL, WATCHED
 from dra_operator.settings import Role, Settings
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 from dra_scheduling.model.kinds import REGISTRY
 
 ROOT = Path(__file__).parents[2]

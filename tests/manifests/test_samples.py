@@ -7,9 +7,9 @@ import pytest
 import yaml
 
 from dra_checkout import project_files
+from dra_cli.__main__ import main
 from dra_controlplane.client import Json
 from dra_scheduling.wire import read
-from dra_simulator.__main__ import main
 
 SAMPLES = Path(__file__).parents[2] / "manifests/samples"
 FILES = project_files(SAMPLES, "*.yaml")

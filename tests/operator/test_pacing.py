@@ -1,7 +1,7 @@
 import asyncio
 
 from dra_operating.clock import ManualClock
-from dra_operator.pacing import LEVEL_SECONDS, LevelGate, TokenBucket
+from dra_operator.rate_limiting import LEVEL_SECONDS, LevelGate, TokenBucket
 
 
 def test_a_burst_goes_at_once_and_the_rest_at_the_rate() -> None:

@@ -7,6 +7,8 @@ import pytest
 
 from dra_builders import manifests
 from dra_cases.command import dra
+from dra_cli.commands.install.run import operator_objects
+from dra_cli.commands.install.shard_objects import with_shards
 from dra_cluster.operators import Operators, run_all
 from dra_cluster.world import World, devices
 from dra_controlplane.client import ApiClient, path_of
@@ -14,8 +16,6 @@ from dra_controlplane.installation import OPERATOR_NAMESPACE
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.shards import SHARD_LABEL
-from dra_simulator.install.install_command import operator_objects
-from dra_simulator.install.shard_objects import with_shards
 
 
 @pytest.fixture

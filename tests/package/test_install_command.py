@@ -4,10 +4,10 @@ import pytest
 import yaml
 
 from dra_cases.command import dra
+from dra_cli.manifests.shipped_files import OPERATOR, samples
 from dra_controlplane.installation import CRDS
 from dra_manifests.chart import WITHOUT_CRDS, render
 from dra_scheduling import __version__
-from dra_simulator.install.shipped_files import OPERATOR, samples
 
 DEFINITION = "CustomResourceDefinition"
 

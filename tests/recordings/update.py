@@ -3,7 +3,7 @@
 import gzip
 from pathlib import Path
 
-from dra_scheduling.cycle.replay import replay, with_decisions_of_now
+from dra_scheduling.cycle.recording.replay import replay, with_decisions_of_now
 
 
 def main() -> None:

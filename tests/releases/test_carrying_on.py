@@ -5,20 +5,20 @@ import json
 import pytest
 
 from dra_binding.gang_world import GangWorld
+from dra_cli.__main__ import main
 from dra_releases.offers import opened
 from dra_scheduling import LeadershipChanged, ObjectChanged, Scheduler, SchedulerSettings
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.disruption import Close, Remove
 from dra_scheduling.inventory.nominations import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
-from dra_scheduling.model.formats import NOMINATED_PODS_VERSION
-from dra_scheduling.model.revocations import POD_VERSION, REVOKED
-from dra_scheduling.queues.device_time import DeviceTimeMeter
+from dra_scheduling.model.metadata.format_versions import NOMINATED_PODS_VERSION
+from dra_scheduling.model.metadata.revocations import POD_VERSION, REVOKED
+from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.wire import read
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION
 from dra_scheduling.wire.guarded_fields import GUARDED_ANNOTATION
-from dra_simulator.__main__ import main
 from dra_simulator.testing.server import Stored
 from kube_cel.quantity import NANO_PER_UNIT
 

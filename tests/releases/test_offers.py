@@ -6,6 +6,8 @@ from pathlib import Path
 import pytest
 from aiohttp import ClientSession
 
+from dra_cli.__main__ import main
+from dra_cli.arguments import actions_of, command_parsers, parser
 from dra_operator.__main__ import main as operator_main
 from dra_operator.metrics import DEVICES, METRICS, OUTCOMES
 from dra_operator.probes import HttpServer
@@ -13,8 +15,6 @@ from dra_operator.settings import SETTINGS, Settings
 from dra_releases.chart_values import allowed_values, effects
 from dra_releases.names import breaks, call_breaks
 from dra_releases.offers import RELEASES, crd_breaks, crd_fields, having, json_keys, metric_types, opened
-from dra_simulator.__main__ import main
-from dra_simulator.arguments import actions_of, command_parsers, parser
 
 ROOT = Path(__file__).parents[2]
 OFFERS = {release: opened(release, "offers.json") for release in RELEASES}

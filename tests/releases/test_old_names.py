@@ -11,15 +11,15 @@ import yaml
 from dra_binder.binder import Binder
 from dra_binder.ports import Ports
 from dra_binder.settings import BinderSettings
-from dra_deprecated.old_places import dropped, moved
+from dra_deprecated.old_places import aliases, dropped, moved
 from dra_releases.names import resolve
 from dra_releases.offers import opened
-from dra_scheduling import Cluster, read
+from dra_scheduling import Cluster, __version__, read
 from dra_scheduling.charges.demand import ChargeRange
 from dra_scheduling.charges.queue_sums import ChargeEntry, Payer, Stage
 from dra_scheduling.cluster.pod_refusals import class_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.slices import DeviceSelector
 
@@ -34,15 +34,44 @@ def first_cluster(*kinds, release="7817166"):
     return cluster, {(type(one).__name__, one.metadata.name): one for one in objects}
 
 
+def former_path(module):
+    """A module that has moved answers for its old names only to a program that imports it by an old path."""
+    return next((old for old, new in aliases().items() if new == module), module)
+
+
+def test_a_module_that_has_moved_is_the_same_object_under_both_names():
+    assert aliases()
+    for old, new in aliases().items():
+        assert import_module(old) is import_module(new), old
+        assert import_module(new).__spec__.name == new
+
+
+def test_the_warning_for_a_whole_module_names_the_new_one_and_the_line_of_the_caller():
+    program = "import sys\nfrom dra_scheduling.cycle.record import FORMAT"
+
+    ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
+
+    assert ended.stderr.splitlines()[0] == (
+        "<string>:2: DeprecationWarning: dra_scheduling.cycle.record is deprecated: "
+        "use dra_scheduling.cycle.recording.file_format"
+    )
+
+
+def test_the_command_line_starts_by_its_former_package():
+    ended = subprocess.run([sys.executable, "-m", "dra_simulator", "version"], capture_output=True, check=True)
+
+    assert __version__.encode() in ended.stdout
+
+
 def test_every_old_name_leads_to_what_the_table_says():
     for module, names in moved().items():
         for name, (new_module, new_name) in names.items():
-            assert resolve(module, name) is resolve(new_module, new_name), f"{module}.{name}"
+            assert resolve(former_path(module), name) is resolve(new_module, new_name), f"{module}.{name}"
 
 
 def test_a_dropped_constant_keeps_its_last_value():
     for module, values in dropped().items():
-        assert {name: resolve(module, name) for name in values} == values
+        assert {name: resolve(former_path(module), name) for name in values} == values
     assert resolve("dra_operator.watch.session", "GONE") == b'"code":410'
     assert {resolve("dra_simulator.checks.fitting", "OF_ROOM")} == {
         frozenset({"InsufficientResource", "ResourceNotServed"})

@@ -5,13 +5,13 @@ import random
 import pytest
 
 from dra_cases import Case, Decisions, Pending, cases, differences, faults
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request, schedule
 from dra_scheduling.state.assignments import Assignment, CycleResult
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 pytestmark = pytest.mark.parametrize("case", cases(), ids=lambda case: case.name)
 

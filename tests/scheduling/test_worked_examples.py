@@ -6,7 +6,8 @@ from types import ModuleType
 import pytest
 
 import dra_scheduling
-from dra_scheduling.allocation import prioritized_list, search
+from dra_scheduling.allocation import prioritized_list
+from dra_scheduling.allocation.solver import backtracking as search
 from dra_scheduling.fit import pod_class
 
 

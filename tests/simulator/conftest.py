@@ -3,7 +3,7 @@ from pathlib import Path
 
 import pytest
 
-from dra_simulator.crd_schema import refused_by_schema
+from dra_cli.manifests.crd_schema import refused_by_schema
 
 
 @pytest.fixture(scope="session", autouse=True)

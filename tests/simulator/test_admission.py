@@ -2,10 +2,10 @@
 
 import pytest
 
+from dra_cli.emulation.loaded_manifests import World, complete
+from dra_cli.manifests.documents import documents
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.model.pods import Pod
-from dra_simulator.complete import World, complete
-from dra_simulator.documents import documents
-from dra_simulator.load import Loaded, Manifest
 
 LIMITS = """
 apiVersion: v1

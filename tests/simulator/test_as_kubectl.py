@@ -9,9 +9,9 @@ import pytest
 import yaml
 
 from dra_cases.command import dra
+from dra_cli.manifests.load import load
+from dra_cli.terminal.yaml_writing import write_yaml
 from dra_controlplane.server import ControlPlane
-from dra_simulator.load import load
-from dra_simulator.yaml_writing import write_yaml
 from dra_tools.programs import program
 
 # Without any resolution, so that the cases stay the text that they are.

@@ -181,7 +181,7 @@ def test_names_that_a_stream_cannot_express_come_out_escaped(write: Write) -> No
     file = write(
         "a.yaml", "apiVersion: v1\nkind: Pod\nmetadata: {name: '\u4e2d', uid: u}\nspec: {schedulerName: dra-scheduler}"
     )
-    program = [sys.executable, "-m", "dra_simulator", "simulate", file, "-o", "table"]
+    program = [sys.executable, "-m", "dra_cli", "simulate", file, "-o", "table"]
     ended = subprocess.run(
         program, capture_output=True, check=True, timeout=60, env={**os.environ, "PYTHONIOENCODING": "ascii"}
     )
@@ -189,7 +189,7 @@ def test_names_that_a_stream_cannot_express_come_out_escaped(write: Write) -> No
 
 
 def test_a_reader_that_has_seen_enough_is_no_failure() -> None:
-    program = f"{sys.executable} -m dra_simulator simulate {PLACED} | head -1"
+    program = f"{sys.executable} -m dra_cli simulate {PLACED} | head -1"
     ended = subprocess.run(["bash", "-c", f"set -o pipefail; {program}"], capture_output=True, check=False, timeout=60)
     assert (ended.returncode, ended.stdout) == (0, b"{\n")
     assert b"Traceback" not in ended.stderr
@@ -208,7 +208,7 @@ def test_parameters_nested_too_deep_to_be_written_are_a_problem_of_the_input(wri
 
 
 def test_an_output_that_cannot_be_written_is_told_apart_from_a_pending_pod() -> None:
-    program = [sys.executable, "-m", "dra_simulator", "simulate", PENDING, "--fail-on-pending"]
+    program = [sys.executable, "-m", "dra_cli", "simulate", PENDING, "--fail-on-pending"]
     with Path("/dev/full").open("w") as full:
         ended = subprocess.run(program, stdout=full, stderr=subprocess.PIPE, check=False, timeout=60)
     assert ended.returncode == 2

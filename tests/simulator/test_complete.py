@@ -2,12 +2,12 @@
 
 import pytest
 
+from dra_cli.emulation.loaded_manifests import World, complete
+from dra_cli.manifests.documents import documents
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import DeviceClass
-from dra_simulator.complete import World, complete
-from dra_simulator.documents import documents
-from dra_simulator.load import Loaded, Manifest
 
 POD = "apiVersion: v1\nkind: Pod\nmetadata: {name: %s}\nspec: {schedulerName: dra-scheduler, %s}\n"
 CLASS = "apiVersion: resource.k8s.io/v1\nkind: DeviceClass\nmetadata: {name: %s}\n"

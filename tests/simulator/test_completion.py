@@ -65,7 +65,7 @@ def test_the_tab_key_works_in_a_real_shell(shell: str, tmp_path: Path) -> None:
         pytest.skip(f"{shell} is not on PATH")
     # Completed lines are written down instead of being run.
     program = tmp_path / "dra"
-    real = f'exec {sys.executable} -m dra_simulator "$@"'
+    real = f'exec {sys.executable} -m dra_cli "$@"'
     program.write_text(f'#!/bin/sh\ncase $1 in __complete|completion) {real};; esac\necho "$*" >>ran\n')
     program.chmod(0o755)
     (tmp_path / "cluster.yaml").touch()

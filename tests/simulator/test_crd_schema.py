@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from dra_cases.case_files import load_yaml
-from dra_simulator.crd_schema import refused_by_schema
+from dra_cli.manifests.crd_schema import refused_by_schema
 
 ROOT = Path(__file__).parents[2]
 MANIFESTS = ROOT / "tests/manifests"

@@ -4,16 +4,16 @@ import pytest
 from msgspec.structs import replace
 
 from dra_cases.web_sites import NOW, site_of_objects
+from dra_cli.reports.eviction_history import MOST_KEPT, recent_evictions
 from dra_operator.roles.binder.role import EventReport
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
+from dra_scheduling.model.crds.bindrequests import BindPromise, BindRequest, BindRequestSpec, BindRequestStatus, Victim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.eviction_events import EvictionEvent, InvolvedObject
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod, PodCondition, PodSpec, PodStatus
 from dra_scheduling.wire import key_of
-from dra_simulator.eviction_history import MOST_KEPT, recent_evictions
 
 SPEC = PodSpec(scheduler_name="dra-scheduler")
 OWNER = OwnerReference("apps/v1", "ReplicaSet", "web", "web-uid", controller=True)

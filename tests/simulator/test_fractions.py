@@ -9,16 +9,16 @@ import pytest
 
 from dra_cases.command import dra
 from dra_cases.recount import assert_charges
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU, gpu_named
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.fractions import GpuShare, share_named
+from dra_scheduling.model.metadata.fractions import GpuShare, share_named
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
 from dra_scheduling.wire import key_of, read, write
-from dra_simulator.complete import complete
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.load import Loaded, Manifest
 
 DRIVER, RESOURCES, NOW = "gpu.nvidia.com", "resource.k8s.io/v1", "2026-01-01T00:00:00Z"
 

@@ -10,8 +10,8 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.command import as_list, dra, findings
 from dra_scheduling.jobs.ignored_topology import REQUIRED_PLACEMENT
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
-from dra_scheduling.jobs.owner_terms import ANNOTATION_FIELDS, LABEL_FIELDS
+from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
+from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 
 PAGE = (Path(__file__).parents[2] / "docs/use/workloads.md").read_text()
 EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)

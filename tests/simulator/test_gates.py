@@ -8,10 +8,10 @@ import pytest
 from dra_apiserver.http_front import HttpFront
 from dra_cases import cases
 from dra_cases.command import dra
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import write
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 WORLD = str(Path(__file__).parent.parent / "cases" / "node-of-the-preferred-alternative-wins.yaml")
 OFF = "--feature-gates=DRAPrioritizedList=false"

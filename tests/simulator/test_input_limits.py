@@ -11,9 +11,10 @@ from pathlib import Path
 import pytest
 
 from dra_cases.command import as_list, dra
-from dra_simulator import input_limits, pod_budget
-from dra_simulator.documents import BrokenTextError, documents
-from dra_simulator.input_limits import MOST_BYTES, MOST_DEPTH, MOST_PODS, MOST_UNPACKED_BYTES
+from dra_cli.emulation import pod_limit as pod_budget
+from dra_cli.manifests import input_limits
+from dra_cli.manifests.documents import BrokenTextError, documents
+from dra_cli.manifests.input_limits import MOST_BYTES, MOST_DEPTH, MOST_PODS, MOST_UNPACKED_BYTES
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "input-files.md"
 MEMORY = 400 * 2**20
@@ -22,11 +23,11 @@ TEMPLATE = {"spec": {"schedulerName": "dra-scheduler", "containers": [{"name": "
 
 @pytest.mark.parametrize("command", ["simulate", "check"])
 def test_an_unreadable_file_is_refused_before_the_scheduler_is_imported(command: str) -> None:
-    words = [sys.executable, "-X", "importtime", "-m", "dra_simulator", command, "-"]
+    words = [sys.executable, "-X", "importtime", "-m", "dra_cli", command, "-"]
     ended = subprocess.run(words, input="[" * 2 * MOST_DEPTH, capture_output=True, text=True, check=False)
 
     assert ended.returncode == 2
-    assert "dra_simulator.load" in ended.stderr
+    assert "dra_cli.manifests.load" in ended.stderr
     assert "dra_scheduling.cluster" not in ended.stderr
 
 
@@ -93,7 +94,7 @@ def test_huge_inputs_are_refused_under_a_memory_cap(tmp_path: Path) -> None:
     with (tmp_path / "sparse.yaml").open("wb") as stream:
         stream.truncate(MOST_BYTES + 1)
     ended = subprocess.run(
-        [sys.executable, "-m", "dra_simulator", "simulate", "packed.gz", "pods.json", "sparse.yaml"],
+        [sys.executable, "-m", "dra_cli", "simulate", "packed.gz", "pods.json", "sparse.yaml"],
         cwd=tmp_path,
         preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_AS, (MEMORY, MEMORY)),
         capture_output=True,

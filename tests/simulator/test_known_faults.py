@@ -8,17 +8,17 @@ from pathlib import Path
 import pytest
 
 from dra_cases.case_files import load_yaml
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import load
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.simulated_provider import Catalogue, Provider
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_simulator.complete import complete
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.launch.simulated_provider import Catalogue, Provider
-from dra_simulator.load import load
 
 FAULTS = Path(os.environ.get("DRA_FAULTS", Path(__file__).parents[3] / "shared" / "corpus" / "faults"))
 CASES = load_yaml(Path(__file__).with_name("known_faults.yaml").read_text())

@@ -11,11 +11,11 @@ import yaml
 
 from dra_apiserver.http_front import HttpFront
 from dra_cases.command import as_list, dra
+from dra_cli.arguments import ALL_COMMANDS, parser
+from dra_cli.terminal.label_selectors import parse_selector
+from dra_cli.terminal.output import Table, show
 from dra_controlplane.client import ApiClient, ApiError
 from dra_scheduling import __version__
-from dra_simulator.arguments import ALL_COMMANDS, parser
-from dra_simulator.label_selectors import parse_selector
-from dra_simulator.output import Table, show
 
 CLUSTER = Path(__file__).with_name("small_cluster.yaml")
 LABELS = {"a": {"team": "a", "n": "3"}, "b": {"team": "b", "n": "10", "x.io/y": ""}, "c": {"n": "z"}}

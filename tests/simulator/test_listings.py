@@ -12,17 +12,17 @@ import pytest
 from msgspec.structs import replace
 
 from dra_cases.command import as_list, dra
+from dra_cli.arguments import parser
+from dra_cli.commands.claims.run import claim_listing
+from dra_cli.commands.devices.run import device_listing
+from dra_cli.commands.listings import Listing, follow
+from dra_cli.sources.snapshots import Snapshot, snapshots
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
-from dra_simulator.arguments import parser
-from dra_simulator.claim_listing import claim_listing
-from dra_simulator.device_listing import device_listing
-from dra_simulator.listings import Listing, follow
-from dra_simulator.snapshots import Snapshot, snapshots
 
 CLUSTER = str(Path(__file__).with_name("small_cluster.yaml"))
 TEMPLATE = {"spec": {"schedulerName": "dra-scheduler", "containers": [{"name": "main", "image": "i"}]}}
@@ -198,7 +198,7 @@ def test_the_real_server_is_watched(control_plane: ControlPlane, api: ApiClient,
 
     create("first", "a")
     words = ["--kubeconfig", str(control_plane.kubeconfig), "-n", namespace, "claims", "-wl", "team=a", "-o", "table"]
-    command = [sys.executable, "-m", "dra_simulator", *words]
+    command = [sys.executable, "-m", "dra_cli", *words]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as watch:
         try:
             assert watch.stdout.readline().startswith("CLAIM")

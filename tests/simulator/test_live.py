@@ -10,14 +10,14 @@ from dra_apiserver.http_front import HttpFront
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases import Case, cases
 from dra_cases.command import dra
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_controlplane.client import ApiClient
 from dra_controlplane.server import ControlPlane
 from dra_operator.api_resources import BY_PATH
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.wire import write
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 NAMES = ("shared-claim-takes-its-device-once", "pod-follows-its-allocated-claim", "every-node-says-why-not")
 

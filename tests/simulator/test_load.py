@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from dra_cases.command import dra
-from dra_simulator.load import load
+from dra_cli.manifests.load import load
 
 Write = Callable[[str, str], str]
 NODE = "apiVersion: v1\nkind: Node\nmetadata: {name: %s}\n"

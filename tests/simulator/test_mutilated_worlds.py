@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from dra_cases.command import Ended, as_list, dra
 from dra_cases.mutilation import Json, mutilated
 from dra_cases.sampling import sample_size
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.wire import write
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 
 class World(NamedTuple):

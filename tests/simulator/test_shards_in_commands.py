@@ -5,14 +5,14 @@ import json
 import pytest
 from msgspec.structs import replace
 
+from dra_cli.__main__ import main
+from dra_cli.commands.doctor.shard_checks import grouper_findings, shard_findings
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.podgroups import QUEUE_LABEL
-from dra_scheduling.model.queues import Queue, QueueSpec
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
+from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.shards import NO_LEADER, SHARD_LABEL, Shard
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import write
-from dra_simulator.__main__ import main
-from dra_simulator.doctor.shard_checks import grouper_findings, shard_findings
 from dra_simulator.testing.builders import node, pod
 
 NAMES = frozenset({"dra-scheduler"})

@@ -15,10 +15,10 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_cli.simulation.trace import Trace
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.trace import Trace
 
 WANTED = pod("p", claims={"c": "c"})
 NUMA = "gpu.example.com/numa"

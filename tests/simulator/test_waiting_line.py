@@ -9,7 +9,7 @@ from dra_builders.shorthand import Json, merged
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.command import as_list, dra
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.jobs.time_terms import CHECKPOINT_ANNOTATION, KAI_RUN_TIME_ANNOTATION, RUN_TIME_ANNOTATION
+from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, KAI_RUN_TIME_ANNOTATION, RUN_TIME_ANNOTATION
 
 WORLD: Json = {
     "pools": {},

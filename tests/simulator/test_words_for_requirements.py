@@ -3,8 +3,8 @@
 import pytest
 
 from dra_scheduling.basics.requirements import Requirement
-from dra_scheduling.model.nodeclaims import NodeRequirement
-from dra_scheduling.provisioning.host_refusals import conflict_refusal, values_text
+from dra_scheduling.model.crds.nodeclaims import NodeRequirement
+from dra_scheduling.provisioning.hosts.host_refusals import conflict_refusal, values_text
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from dra_apiserver.statuses import StatusError
 from dra_histories.checker.events import NodeSet
 from dra_histories.manifests import manifest, node_objects
 from dra_kube.api import MERGE_PATCH, Json
-from dra_scheduling.model.revocations import POD_VERSION
+from dra_scheduling.model.metadata.revocations import POD_VERSION
 from dra_scheduling.model.shards import SHARD_LABEL
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite

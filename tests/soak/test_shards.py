@@ -9,7 +9,7 @@ from dra_histories.checker.events import QueueSet
 from dra_histories.manifests import DRIVER, NAMESPACE, RESOURCES, claim_spec, manifest, queue_object
 from dra_kube.api import MERGE_PATCH
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, QUEUE_LABEL
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import NO_LEADER, WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice

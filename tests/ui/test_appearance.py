@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from dra_simulator import ui
-from dra_simulator.ui.queue_marks import COLOURS, NO_QUEUE, QueueMarks
+from dra_cli import ui
+from dra_cli.ui.queue_marks import COLOURS, NO_QUEUE, QueueMarks
 
 STYLE = (Path(ui.__file__).parent / "static/style.css").read_text()
 SCHEMES = {name: pair for name, *pair in re.findall(r"--([\w-]+): light-dark\((#\w+), (#\w+)\);", STYLE)}

@@ -11,21 +11,21 @@ from msgspec.structs import replace
 
 from dra_cases.command import dra
 from dra_cases.web_sites import site_of_files, site_of_objects
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_cli.reports.device_census import added_counts
+from dra_cli.reports.device_racks import node_racks
+from dra_cli.reports.device_report import device_report
+from dra_cli.sources.snapshots import Snapshot
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec, ResourceClaimAllocation
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec, ResourceClaimAllocation
+from dra_scheduling.model.crds.holds import Beneficiary, Hold, HoldSet, HoldSetSpec, ReservedRoom
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL, Topology, TopologyLevel, TopologySpec
+from dra_scheduling.model.crds.queues import Queue, QueueSpec
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
-from dra_scheduling.model.holds import Beneficiary, Hold, HoldSet, HoldSetSpec, ReservedRoom
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.podgroups import QUEUE_LABEL, Topology, TopologyLevel, TopologySpec
 from dra_scheduling.model.pods import ContainerStatus, PodStatus, ResourceHealth, ResourceStatus
-from dra_scheduling.model.queues import Queue, QueueSpec
 from dra_scheduling.wire import key_of
-from dra_simulator.device_census import added_counts
-from dra_simulator.device_racks import node_racks
-from dra_simulator.device_report import device_report
-from dra_simulator.install.shipped_files import WEB_VIEW_EXAMPLE
-from dra_simulator.snapshots import Snapshot
 from dra_simulator.testing import builders as make
 
 DRIVER = make.GPU_DRIVER

@@ -1,10 +1,10 @@
 """The cluster of `dra ui --example` is one that the scheduler leaves as it is."""
 
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import load
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_cli.simulation.simulate import simulate
 from dra_scheduling.model.pods import Pod
-from dra_simulator.complete import complete
-from dra_simulator.install.shipped_files import WEB_VIEW_EXAMPLE
-from dra_simulator.load import load
-from dra_simulator.simulate import simulate
 
 
 def test_the_scheduler_has_nothing_more_to_decide() -> None:

@@ -14,15 +14,15 @@ from dra_cases.command import dra
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_cases.web_sites import site_of_files, site_of_objects
+from dra_cli.commands.explain.json_output import explanation_as_json
+from dra_cli.reports.explain import job_reports
+from dra_cli.reports.explain.job_reports import pod_report
+from dra_cli.ui.source_notices import file_notices
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
-from dra_simulator.explain import job_reports
-from dra_simulator.explain.explain_json import explanation_as_json
-from dra_simulator.explain.job_reports import pod_report
-from dra_simulator.ui.source_notices import file_notices
 
-EXAMPLE = str(files("dra_simulator.ui") / "example.json.gz")
+EXAMPLE = str(files("dra_cli.ui") / "example.json.gz")
 MARKUP = '<img src=x onerror="alert(1)">'
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from dra_cases.command import dra
 from dra_cases.web_sites import site_of_files, site_of_objects
-from dra_simulator.install.shipped_files import WEB_VIEW_EXAMPLE
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
 
 
 @pytest.fixture(scope="module")

@@ -11,17 +11,17 @@ from urllib.parse import urlencode
 import pytest
 from playwright.sync_api import expect
 
-import dra_simulator.ui
+import dra_cli.ui
 from dra_apiserver.http_front import READ_KINDS, HttpFront
 from dra_browser.chromium import NARROW
 from dra_browser.served_view import ServedView
 from dra_builders import manifests
 from dra_cases.waiting_pods import waiting_pod
+from dra_cli.ui.page_urls import request_for
+from dra_cli.ui.routes import ROUTES
 from dra_controlplane.waiting import wait_until
-from dra_simulator.ui.page_urls import request_for
-from dra_simulator.ui.routes import ROUTES
 
-EXAMPLE = Path(dra_simulator.ui.__file__).with_name("example.json.gz")
+EXAMPLE = Path(dra_cli.ui.__file__).with_name("example.json.gz")
 NOW = "2026-05-04T12:00:00Z"
 MENU = {"Overview": "", "Devices": "devices", "Queues": "queues", "Jobs": "jobs"}
 MENU |= {"Nodes to come": "nodeclaims", "What if": "what-if"}

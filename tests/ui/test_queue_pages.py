@@ -9,18 +9,18 @@ import pytest
 from msgspec.structs import replace
 
 from dra_cases.web_sites import site_of_files, site_of_objects
+from dra_cli.__main__ import main
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_cli.reports import queue_positions as line_columns
+from dra_cli.reports.job_summaries import job_summaries
+from dra_cli.reports.wait_causes import cause_of
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.queues import Queue
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import key_of, read
-from dra_simulator import line_columns
-from dra_simulator.__main__ import main
-from dra_simulator.install.shipped_files import WEB_VIEW_EXAMPLE
-from dra_simulator.job_summaries import job_summaries
-from dra_simulator.wait_causes import cause_of
 
 MARKUP = '<img src=x onerror="alert(1)">'
 PAGES = ("/queues", "/jobs", "/nodeclaims", "/search?q=img", "/jobs?model=x&queue=x&namespace=x&reason=x&page=9")

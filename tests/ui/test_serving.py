@@ -13,8 +13,8 @@ import pytest
 from dra_browser.served_view import ServedView
 from dra_cases.command import dra
 from dra_cases.waiting_pods import waiting_pod
+from dra_cli.ui.request_guard import RequestGuard
 from dra_controlplane.waiting import wait_until
-from dra_simulator.ui.request_guard import RequestGuard
 
 
 @pytest.fixture(scope="module")

@@ -15,20 +15,20 @@ from msgspec.structs import replace
 
 from dra_builders import manifests
 from dra_cases.web_sites import NOW, site_of_files, site_of_objects
+from dra_cli.__main__ import main
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import load_text
+from dra_cli.manifests.shipped_files import ROOT, WEB_VIEW_EXAMPLE
+from dra_cli.simulation.simulate import settings_of
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.whatif.manifest_effect import MOST_TRIES, answers
+from dra_cli.simulation.whatif.pasted_manifest import beside, pasted_objects
+from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
+from dra_cli.simulation.whatif.whatif_runner import BUSY, MOST_ASKERS, REPLACED, WORKER, WhatIfRunner
+from dra_cli.simulation.whatif.whatif_values import PodProspect, WhatIfDepth, WhatIfQuestion
+from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.model.pods import Node
-from dra_simulator.__main__ import main
-from dra_simulator.complete import complete
-from dra_simulator.install.shipped_files import ROOT, WEB_VIEW_EXAMPLE
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.load import load_text
-from dra_simulator.problems import UnusableInputError
-from dra_simulator.simulate import settings_of
-from dra_simulator.whatif.manifest_effect import MOST_TRIES, answers
-from dra_simulator.whatif.pasted_manifest import beside, pasted_objects
-from dra_simulator.whatif.sample_manifests import SAMPLES, sample_text
-from dra_simulator.whatif.whatif_runner import BUSY, MOST_ASKERS, REPLACED, WORKER, WhatIfRunner
-from dra_simulator.whatif.whatif_values import PodProspect, WhatIfDepth, WhatIfQuestion
 
 GPU = "nvidia.com/gpu"
 MARKUP = "</textarea><script>alert(1)</script>"

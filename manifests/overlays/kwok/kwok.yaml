@@ -45,7 +45,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: dra-scheduler:0.6.1
+          image: dra-scheduler:0.7.0
           imagePullPolicy: IfNotPresent
           env:
             - name: DRA_ROLES

@@ -13,12 +13,12 @@ from dra_binder.ports import SELECTED_BY_BINDER
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ApiError, ConflictError
 from dra_operator.api_resources import BIND_REQUESTS, BY_KIND, CLAIMS, PODS, VOLUME_CLAIMS, VOLUMES
-from dra_operator.pacing import timestamp
+from dra_operator.rate_limiting import timestamp
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kept_queue import KEPT_QUEUE, kept_queue
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE, kept_queue
 from dra_scheduling.model.persistent_volumes import (
     BOUND_BY_CONTROLLER,
     SELECTED_NODE,

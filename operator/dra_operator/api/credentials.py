@@ -15,7 +15,7 @@ from dra_access.entries import ClusterEntry, Context, UserEntry
 from dra_access.errors import NoAccessError as NoAccessError  # noqa: PLC0414  exported
 from dra_kube.retry import Backoff
 from dra_operator.logs import log
-from dra_operator.pacing import Clock
+from dra_operator.rate_limiting import Clock
 
 REFRESH_SECONDS = 30.0
 REFUSED_SECONDS = 120.0

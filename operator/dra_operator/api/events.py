@@ -15,7 +15,7 @@ from dra_kube.retry import Backoff, RetryPolicy, Sleep, retry
 from dra_operator.api_resources import BY_KIND
 from dra_operator.logs import log
 from dra_operator.metrics import EVENTS
-from dra_operator.pacing import Clock, TokenBucket, timestamp
+from dra_operator.rate_limiting import Clock, TokenBucket, timestamp
 from dra_scheduling.model.eviction_events import victim_annotations
 from dra_scheduling.model.kinds import KIND_OF
 from dra_scheduling.model.pods import Pod

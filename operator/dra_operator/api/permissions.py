@@ -9,7 +9,7 @@ from dra_kube.api import Api, Json
 from dra_kube.errors import ApiError
 from dra_kube.resources import Resource
 from dra_operator.api.cluster_api_kinds import CORE_GROUP, ClonedKind
-from dra_operator.api.leases import leader_name, lease_name, provider_role
+from dra_operator.api.leader_election import leader_name, lease_name, provider_role
 from dra_operator.api_resources import (
     BIND_REQUESTS,
     CLAIM_TEMPLATES,
@@ -36,9 +36,9 @@ from dra_operator.api_resources import (
 )
 from dra_operator.logs import log
 from dra_operator.settings import BindRequestsMode, NodeClaimsMode, Role, Settings
-from dra_scheduling.jobs.owner_kinds import OwnerKind, watched_owners
+from dra_scheduling.jobs.owners.owner_kinds import OwnerKind, watched_owners
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.kubernetes_groups import KubernetesGroup
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE
 from dra_scheduling.model.shards import DEFAULT_SHARD
 from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode
 

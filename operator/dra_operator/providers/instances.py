@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from dra_operator.providers.machine_port import MachineOrder
 from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
-from dra_scheduling.model.instancetypes import InstanceOffering, InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own
 
 FINALIZER = "dra-scheduler.dev/instance"

@@ -10,24 +10,24 @@ from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_kube.retry import Backoff
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.host import monotonic
 from dra_operator.logs import log
 from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
 from dra_operator.providers.known_machines import KnownMachines
 from dra_operator.providers.machine_port import MachineProvider, ProviderError
 from dra_operator.providers.machine_steps import MachineSteps
+from dra_operator.providers.nodepool_limits import OVER_POOL_LIMIT, PoolLimitCheck
 from dra_operator.providers.offering_choice import NO_CAPACITY, OfferingChoice
-from dra_operator.providers.pool_limits import OVER_POOL_LIMIT, PoolLimitCheck
 from dra_operator.providers.writer import LaunchWriter
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
 from dra_scheduling.wire import KubernetesObject

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
-from dra_scheduling.model.instancetypes import InstanceOffering, InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 
 
 class ProviderError(Exception):

@@ -14,7 +14,7 @@ from dra_operator.providers.writer import LaunchWriter, is_made_for, launched_st
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
 from dra_operator.watch.inverted_index import InvertedIndex
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DRAINED, LAUNCHED, MACHINE_DRIFTED, TERMINATION
 

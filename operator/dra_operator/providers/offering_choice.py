@@ -10,11 +10,11 @@ from dra_operator.providers.instances import LaunchableTypes, provider_of_claim
 from dra_operator.providers.writer import LaunchWriter
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness
-from dra_scheduling.inventory.reservations import machines_in_use
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.inventory.capacity_reservations import machines_in_use
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.cheapest_offering import NOTHING_IN_USE, chosen
 from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
-from dra_scheduling.nodeclaims.launching import NOTHING_IN_USE, chosen
 
 NO_CAPACITY = "InsufficientCapacity"
 NO_PROVIDER = "ProviderNotRunning"

@@ -10,12 +10,12 @@ from dra_kube.errors import MissingError
 from dra_kube.resources import Resource
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
 from dra_operator.api_resources import NODE_CLAIMS, NODES
-from dra_operator.pacing import timestamp
 from dra_operator.providers.instances import FINALIZER, NODE_UIDS_KEY, PROVIDER_KEY
 from dra_operator.providers.machine_port import ProviderMachine
+from dra_operator.rate_limiting import timestamp
 from dra_scheduling.model.conditions import Condition, with_condition, without_condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED
 from dra_scheduling.wire import write_value

@@ -14,8 +14,8 @@ from dra_kube.errors import MissingError
 from dra_kube.resources import Kind, Resource
 from dra_operator.api_resources import NODES
 from dra_operator.watch.cache import Cache, version
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.wire import InvalidObjectError, read_as
 
 NAMES_ONLY = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"

@@ -16,13 +16,13 @@ from dra_operator.metrics import INVALID_OBJECTS, WATCH_EVENTS, counted
 from dra_operator.watch.cache import Cache, Novelty, version
 from dra_operator.watch.session import version_of
 from dra_operator.watch.watches import Watches
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.formats import format_problems
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_OF
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.metadata.format_versions import format_problems
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read_as
 from dra_scheduling.wire.interning import drop_plain_volumes

@@ -26,13 +26,13 @@ from dra_operator.watch.watches import Watches
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.holds import HoldSet
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.kept_queue import kept_queue
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Node, Pod, claim_keys
-from dra_scheduling.model.queues import Queue
 from dra_scheduling.model.shards import BY_LABEL
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject, key_of

@@ -5,14 +5,14 @@ from typing import Any
 
 from dra_kube.resources import Kind
 from dra_operator.watch.cache import Cache
-from dra_scheduling.jobs.owner_shards import owner_id
+from dra_scheduling.jobs.owners.owner_shards import owner_id
 from dra_scheduling.jobs.shard_scope import ShardScope, group_id
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.fractions import share_named
-from dra_scheduling.model.holds import HoldSet
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import WRITER_LABEL
 from dra_scheduling.model.slices import ResourceSlice

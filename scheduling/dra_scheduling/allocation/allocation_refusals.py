@@ -5,10 +5,10 @@ from collections.abc import Iterable, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.claim_validation import subject
-from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.validation import subject
 from dra_scheduling.allocation.partitionable_devices import Overdraft
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.features import LIST_ATTRIBUTES
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
 from dra_scheduling.devices.node_view import PoolOnNode

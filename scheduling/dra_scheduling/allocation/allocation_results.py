@@ -7,8 +7,8 @@ from uuid import UUID
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.claim_requests import Alternative, ParsedClaim
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.claims.requests import Alternative, ParsedClaim
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import full_name

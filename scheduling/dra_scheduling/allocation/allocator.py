@@ -9,15 +9,15 @@ import msgspec
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocation_refusals import not_in_time
 from dra_scheduling.allocation.allocation_results import allocation
-from dra_scheduling.allocation.claim_query import ClaimQuery, NodeDevices
-from dra_scheduling.allocation.claim_requests import ParsedClaim
+from dra_scheduling.allocation.claims.query import ClaimQuery, NodeDevices
+from dra_scheduling.allocation.claims.requests import ParsedClaim
 from dra_scheduling.allocation.cooldown import avoid_cooldown
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.missing_slices import with_missing_slices
 from dra_scheduling.allocation.preferred_devices import occupancy_of, preferred
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.allocation.search_reporter import Reporter
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.search_reporter import Reporter
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices import NodePlace, PoolIndex, PoolOnNode
 from dra_scheduling.devices.bits import packed, unpacked
 from dra_scheduling.devices.ledger import Ledger

@@ -2,8 +2,8 @@
 
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 
-from dra_scheduling.allocation.search import Demand
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.backtracking import Demand
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.consumable_capacity import Amounts
 from dra_scheduling.devices.selections import DeviceCriteria
 

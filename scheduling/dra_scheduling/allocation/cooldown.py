@@ -8,8 +8,8 @@ from functools import reduce
 from itertools import chain
 from operator import or_
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.ledger import Cooldown

@@ -14,8 +14,10 @@ from dra_scheduling.allocation.allocation_refusals import (
     too_few_values,
     with_unread_lists,
 )
-from dra_scheduling.allocation.claim_requests import ConstraintKind, ConstraintRule
-from dra_scheduling.allocation.constraints import (
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest, WishKey
+from dra_scheduling.allocation.claims.requests import ConstraintKind, ConstraintRule
+from dra_scheduling.allocation.solver.backtracking import NORMAL, Demand
+from dra_scheduling.allocation.solver.constraints import (
     Agreement,
     Constraint,
     DistinctAttribute,
@@ -23,10 +25,8 @@ from dra_scheduling.allocation.constraints import (
     MatchAttribute,
     SeenThrough,
 )
-from dra_scheduling.allocation.flat_requests import FlatRequest, WishKey
-from dra_scheduling.allocation.search import NORMAL, Demand
-from dra_scheduling.allocation.search_space import Group, SearchSpace
-from dra_scheduling.allocation.shortage_proofs import shortage
+from dra_scheduling.allocation.solver.search_space import Group, SearchSpace
+from dra_scheduling.allocation.solver.shortage_proofs import shortage
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.devices.attributes import AttributeSource, values_of
 from dra_scheduling.devices.bits import members

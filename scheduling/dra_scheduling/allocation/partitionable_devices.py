@@ -4,8 +4,8 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.search import Demand
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.backtracking import Demand
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.ledger import CounterKey
 
 

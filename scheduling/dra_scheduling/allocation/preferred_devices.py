@@ -9,14 +9,14 @@ from itertools import groupby
 
 import msgspec
 
-from dra_scheduling.allocation.attempt import AttemptState, attempt
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.close_devices import DeviceChooser, Needs
-from dra_scheduling.allocation.constraints import equivalent
-from dra_scheduling.allocation.flat_requests import FlatRequest
 from dra_scheduling.allocation.partitionable_devices import sheet_of
-from dra_scheduling.allocation.search import NO_TWIN, Found
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.attempt import AttemptState, attempt
+from dra_scheduling.allocation.solver.backtracking import NO_TWIN, Found
+from dra_scheduling.allocation.solver.constraints import equivalent
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.devices.bits import members, union
 from dra_scheduling.devices.device_layout import DeviceLayout
 from dra_scheduling.devices.ledger import Cooldown

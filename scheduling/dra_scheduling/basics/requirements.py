@@ -9,10 +9,10 @@ from functools import lru_cache
 
 import msgspec
 
+from dra_scheduling.model.crds.nodeclaims import LabelRequirement
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.node_selectors import NodeSelector, NodeSelectorRequirement, NodeSelectorTerm
-from dra_scheduling.model.nodeclaims import LabelRequirement
-from kube_cel.functions_kube import has_shape
+from kube_cel.functions.kubernetes import has_shape
 
 NODE_NAME_FIELD = "metadata.name"
 HOSTNAME_LABEL = "kubernetes.io/hostname"

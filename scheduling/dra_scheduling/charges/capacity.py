@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import NamedTuple
 
-from dra_scheduling.allocation.claim_validation import class_selector_texts
+from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.basics.mappings import add_count, exchange
 from dra_scheduling.charges.barriers import OPEN, NodeBarrier, add_under, barrier_of, has_capacity
 from dra_scheduling.charges.device_measure import ONE_DEVICE, DeviceMeasure, drawn_from_cards, extended_names_of

@@ -17,7 +17,7 @@ from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Fig
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.ids import ObjectKey, PoolKey
 from dra_scheduling.queues.amounts import NODE_RESOURCES
-from dra_scheduling.queues.device_time import Account
+from dra_scheduling.queues.device_hours import Account
 
 _STAYING, _USING = (Stage.PLACED, Stage.PROMISED), (Stage.PLACED, Stage.LEAVING)
 

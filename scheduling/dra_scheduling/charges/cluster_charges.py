@@ -16,13 +16,13 @@ from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Fig
 from dra_scheduling.devices.indexed_slice import Reach
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaimTemplate
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts, DeviceResource
-from dra_scheduling.queues.device_time import DevicesInUse
+from dra_scheduling.queues.device_hours import DevicesInUse
 
 
 class ClusterCharges:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from msgspec.structs import astuple
 
 from dra_deprecated.old_members import OldTuple
-from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
+from dra_scheduling.allocation.claims.requests import Alternative, parse_claim
 from dra_scheduling.basics.mappings import add_count
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
@@ -23,7 +23,7 @@ from dra_scheduling.model.claims import (
     ExactDeviceRequest,
     ResourceClaimSpec,
 )
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.queues.amounts import INFINITE, NO_AMOUNTS, NODE_RESOURCES, Amounts, DeviceResource
 
 MOST_ESTIMATES = 4096

@@ -18,13 +18,13 @@ from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.jobs.job import KUBERNETES_GROUP, Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import DeviceRequest, ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation
+from dra_scheduling.model.crds.holds import whole_amounts
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.expiry import expiring
-from dra_scheduling.model.holds import whole_amounts
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey, shared_key
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, claim_names
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.queue_tree import QueueTree

@@ -12,7 +12,7 @@ from dra_scheduling.charges.device_measure import ONE_DEVICE, fraction_of
 from dra_scheduling.devices.bits import members
 from dra_scheduling.devices.consumable_capacity import portion
 from dra_scheduling.devices.selections import DeviceCriteria
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.slices import Device
 from dra_scheduling.queues.amounts import DeviceResource
 

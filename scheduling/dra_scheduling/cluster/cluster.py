@@ -19,7 +19,7 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.charges.entries import ChargeSources
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
-from dra_scheduling.charges.limits import QueueLimits
+from dra_scheduling.charges.queue_limits import QueueLimits
 from dra_scheduling.cluster.faulty_pods import FaultyPods
 from dra_scheduling.cluster.gpu_sharing import GpuSharing
 from dra_scheduling.cluster.served_nodes import ServedNodes
@@ -28,40 +28,40 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.indexed_slice import EVERY_NODE, Reach
 from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.fit.device_waste import DeviceWaste
 from dra_scheduling.fit.node_host import ClaimDevices
-from dra_scheduling.fit.node_kinds import NodeKinds
 from dra_scheduling.fit.pod_class import PodClassCache
+from dra_scheduling.fit.ranking.node_signatures import NodeKinds
 from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
-from dra_scheduling.fit.score_profiles import PACK, Profile
+from dra_scheduling.fit.scoring.device_waste import DeviceWaste
+from dra_scheduling.fit.scoring.profiles import PACK, Profile
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.jobs.failed_starts import FailedStarts
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.membership import Grouping
-from dra_scheduling.jobs.reached_minimums import ReachedMinimums
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums
 from dra_scheduling.jobs.repairs import Repairs
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.crds.podgroups import JobObject
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
-from dra_scheduling.model.device_usage import DeviceUsage
 from dra_scheduling.model.eviction_events import EvictionEvent
-from dra_scheduling.model.eviction_records import EvictionRecord
-from dra_scheduling.model.evictions import PodDisruptionBudget
-from dra_scheduling.model.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.namespaces import Namespace
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
-from dra_scheduling.model.podgroups import JobObject
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice
 from dra_scheduling.model.storage import StorageObject
 from dra_scheduling.model.workloads import ReplicaSet, SelectingObject, StatefulSet

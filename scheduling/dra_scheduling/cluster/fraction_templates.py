@@ -11,7 +11,7 @@ from contextlib import suppress
 from fractions import Fraction
 from typing import NamedTuple
 
-from dra_scheduling.allocation.claim_validation import class_selector_texts
+from dra_scheduling.allocation.claims.validation import class_selector_texts
 from dra_scheduling.devices.cel_views import device_view, marks
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.devices.selections import selection
@@ -28,9 +28,9 @@ from dra_scheduling.model.claims import (
     ResourceClaimTemplate,
     ResourceClaimTemplateSpec,
 )
-from dra_scheduling.model.fractions import SIZE_ALTERNATIVE, GpuShare, share_named
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE, GpuShare, share_named
 from dra_scheduling.model.slices import CELDeviceSelector, Device, DeviceClass, DeviceSelector, ResourceSlice
 from dra_scheduling.queues.amounts import MEMORY, DeviceResource
 from kube_cel import CompileError, EvaluationError

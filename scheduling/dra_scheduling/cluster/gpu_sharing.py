@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.charges.device_measure import alternatives_of, counts_for
 from dra_scheduling.cluster.fraction_templates import SharedGpus
@@ -10,9 +10,9 @@ from dra_scheduling.devices import PoolIndex
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.claims import DeviceSubRequest, ExactDeviceRequest, ResourceClaimSpec, ResourceClaimTemplate
-from dra_scheduling.model.fractions import has_fraction_claim, missing_claim_text, share_named
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.metadata.fractions import has_fraction_claim, missing_claim_text, share_named
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
 

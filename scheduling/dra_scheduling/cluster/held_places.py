@@ -8,7 +8,7 @@ from dra_scheduling.charges.demand import sum_of
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.model.claims import AllocationResult, DeviceAllocationResult
-from dra_scheduling.model.holds import CONTROLLER, Beneficiary, Hold, HoldCharge, StoredAmounts
+from dra_scheduling.model.crds.holds import CONTROLLER, Beneficiary, Hold, HoldCharge, StoredAmounts
 from dra_scheduling.model.pods import Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment
 

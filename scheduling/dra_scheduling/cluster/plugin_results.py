@@ -10,9 +10,9 @@ from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.fit.evaluate import WHOLE_BUDGET, Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking import Fit
+from dra_scheduling.fit.ranking.node_ranking import Fit
 from dra_scheduling.fit.rules import first_refusal, resource_refusals
-from dra_scheduling.fit.score_profiles import DomainPoints, Score, Tiers, Weights
+from dra_scheduling.fit.scoring.profiles import DomainPoints, Score, Tiers, Weights
 from dra_scheduling.topology.domains import DomainScore
 
 

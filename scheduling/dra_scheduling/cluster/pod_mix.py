@@ -10,14 +10,14 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.claim_requests import Alternative, parse_claim
+from dra_scheduling.allocation.claims.requests import Alternative, parse_claim
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import CPU, Resources
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.pool_shares import ONE, PoolShares
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
-from dra_scheduling.fit.device_waste import PodMix, SoughtDevices, UsualNeed, criteria_of
+from dra_scheduling.fit.scoring.device_waste import PodMix, SoughtDevices, UsualNeed, criteria_of
 from dra_scheduling.model.claims import DeviceClaim, DeviceRequest, ExactDeviceRequest, ResourceClaimSpec
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import MEMORY

@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Sequence
 import msgspec
 
 from dra_scheduling.allocation.allocation_results import with_share_ids
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, Refusal, fold, one_line
@@ -15,16 +15,12 @@ from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, taken_of_node
 from dra_scheduling.extended_resources.special_claim import over_limit_everywhere
 from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
-from dra_scheduling.fit.kind_ranking import judge_by_kinds
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking import Summary
-from dra_scheduling.model.bindrequests import (
-    ExtendedResourceClaimAllocation,
-    GroupClaims,
-    ResourceClaimAllocation,
-)
+from dra_scheduling.fit.ranking.node_ranking import Summary
+from dra_scheduling.fit.ranking.signature_ranking import judge_by_kinds
 from dra_scheduling.model.claims import AllocationResult
+from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import (

@@ -2,16 +2,16 @@
 
 from collections.abc import Iterator, Mapping
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims, admin_refusal, leftover_refusal, resolve
 from dra_scheduling.basics.features import NODE_ALLOCATABLE
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster.cluster import Cluster
 from dra_scheduling.devices.node_allocatable_resources import is_mapped
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.plugins.scheduling_gates import gate_refusal
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.pod_rules import gate_refusal
-from dra_scheduling.model.fractions import asks_for_fraction
+from dra_scheduling.model.metadata.fractions import asks_for_fraction
 from dra_scheduling.model.pods import Pod
 
 

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from dra_scheduling.devices import NodePlace, PoolIndex, Reach
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.inventory import Inventory
-from dra_scheduling.model.nodeclaims import OWN_GROUP, NodeClaim
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node
 from dra_scheduling.model.slices import DeviceClass
 from kube_cel import CompileError, compile_selector

@@ -29,8 +29,8 @@ from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.inventory import Inventory
 from dra_scheduling.inventory.nominations import Nominee, with_nominees
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey, PoolKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
 from dra_scheduling.model.pods import Node, Pod, claim_keys
 from dra_scheduling.model.slices import ResourceSlice

@@ -12,7 +12,7 @@ from dra_scheduling.cluster.pod_placement import HintsOf, NodeHints, decide_pod,
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.gangs.job_placement import JobPlacement, place_job
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome
 

@@ -6,11 +6,11 @@ from dra_scheduling.disruption import Step
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.bindrequests import Victim
-from dra_scheduling.model.claim_releases import ClaimRelease
-from dra_scheduling.model.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.bindrequests import Victim
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
 

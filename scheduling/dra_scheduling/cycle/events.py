@@ -4,7 +4,7 @@ from enum import Enum
 
 import msgspec
 
-from dra_scheduling.cycle.search_findings import SearchFinding
+from dra_scheduling.cycle.search_results import SearchFinding
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject
 

@@ -8,7 +8,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, without_re
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.launch_failures import launch_answer
 from dra_scheduling.state.assignments import Nominated, Refused, Unschedulable

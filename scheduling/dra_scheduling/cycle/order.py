@@ -8,7 +8,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.inventory import place_in
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, KUBERNETES_GROUP, Job, JobKey
-from dra_scheduling.jobs.membership import LAST_TASK, task_order
+from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
 from dra_scheduling.model.pods import Pod, Rank
 
 Age = tuple[str, float]

@@ -10,7 +10,7 @@ from dra_scheduling.disruption.methods import Decision
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import ProvisioningResult
 from dra_scheduling.state.assignments import Nominated, Outcome
-from dra_scheduling.victims.victim_search import Victims
+from dra_scheduling.victims.search.victim_search import Victims
 
 
 class Phase(Enum):

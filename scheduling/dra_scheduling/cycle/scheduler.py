@@ -11,11 +11,10 @@ from typing import Any, cast
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster.statement import StatementDecisions
-from dra_scheduling.cycle.background_searches import NO_BACKGROUND, Background, BackgroundSearches
-from dra_scheduling.cycle.cache_expiry import CacheExpiry
-from dra_scheduling.cycle.decided_evictions import DecidedEvictions
+from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS, JobTurns
+from dra_scheduling.cycle.attempts.mix_learning import MixLearning
+from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
-from dra_scheduling.cycle.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.events import (
     Event,
     LeadershipChanged,
@@ -23,38 +22,39 @@ from dra_scheduling.cycle.events import (
     ObjectRemoved,
     changes_cluster,
 )
-from dra_scheduling.cycle.fault_evictions import FaultEvictions
-from dra_scheduling.cycle.forced_deletions import CooldownHolds
-from dra_scheduling.cycle.gang_moves import GangMoves
-from dra_scheduling.cycle.held_replacements import HeldReplacements
-from dra_scheduling.cycle.hold_ends import HoldEnds
-from dra_scheduling.cycle.job_turns import LEAST_STEPS, JobTurns
-from dra_scheduling.cycle.leaders import Leaders
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.evictions.faulty_devices import FaultEvictions
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.evictions.promised_jobs import PromisedJobs
+from dra_scheduling.cycle.gang_health.gang_moves import GangMoves
+from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
+from dra_scheduling.cycle.gang_health.leader_admission import Leaders
+from dra_scheduling.cycle.gang_health.spare_search import SpareSearch
+from dra_scheduling.cycle.gang_health.stale_gangs import StaleGangs
+from dra_scheduling.cycle.gang_health.unready_gangs import UnreadyGangs
+from dra_scheduling.cycle.holds.backfill_reservations import Reservations
+from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
+from dra_scheduling.cycle.holds.hold_expiry import HoldEnds
+from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
-from dra_scheduling.cycle.mix_learning import MixLearning
-from dra_scheduling.cycle.new_nodes import NewNodes
+from dra_scheduling.cycle.nodes.disrupt import Disruptor, DisruptState
+from dra_scheduling.cycle.nodes.new_nodes import NewNodes
+from dra_scheduling.cycle.nodes.provision_state import ProvisionState
+from dra_scheduling.cycle.nodes.provisioner import Provisioner
 from dra_scheduling.cycle.part import LoopParts, ObservedChange
-from dra_scheduling.cycle.pending_pods import PendingPods
-from dra_scheduling.cycle.preempt import Preemption
-from dra_scheduling.cycle.promised_jobs import PromisedJobs
-from dra_scheduling.cycle.provision import Provisioner
-from dra_scheduling.cycle.provision_state import ProvisionState
+from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.pending.share_changes import ShareChanges
+from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
+from dra_scheduling.cycle.pending.victim_changes import VictimChanges
 from dra_scheduling.cycle.reporter import SILENT, CycleReporter
-from dra_scheduling.cycle.reserve import Reservations
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings, SchedulerState
-from dra_scheduling.cycle.share_changes import ShareChanges
-from dra_scheduling.cycle.spare_search import SpareSearch
-from dra_scheduling.cycle.stale_gangs import StaleGangs
 from dra_scheduling.cycle.timers import NO_DEADLINES, CooldownTimers, SearchDeadlines
-from dra_scheduling.cycle.unready_gangs import UnreadyGangs
-from dra_scheduling.cycle.unseen_allocations import UnseenAllocations
-from dra_scheduling.cycle.vanished_slices import VanishedSlices
-from dra_scheduling.cycle.victim_changes import VictimChanges
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.holds import RESERVATION
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import RESERVATION
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode
 from dra_scheduling.wire import KubernetesObject, key_of

@@ -9,37 +9,37 @@ from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.charges.entries import LastCharge
 from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES, Cluster
-from dra_scheduling.cycle.background_searches import BackgroundState
-from dra_scheduling.cycle.decided_evictions import DecidedState
-from dra_scheduling.cycle.disrupt import DisruptState
-from dra_scheduling.cycle.fault_evictions import FaultState
-from dra_scheduling.cycle.forced_deletions import PodCooldown
-from dra_scheduling.cycle.gang_moves import GangMoveState
-from dra_scheduling.cycle.held_moves import HeldMove
-from dra_scheduling.cycle.held_replacements import DEFAULT_SECONDS, ReplacementsState
-from dra_scheduling.cycle.leaders import LeadersState
-from dra_scheduling.cycle.mix_learning import MixState
-from dra_scheduling.cycle.pending_pods import PendingState
-from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.provision_state import ProvisionState
-from dra_scheduling.cycle.reserve import DEFAULT_WAIT, ReserveState
-from dra_scheduling.cycle.search_pauses import PausedSearch
-from dra_scheduling.cycle.share_changes import Shares
-from dra_scheduling.cycle.spare_search import SpareState
-from dra_scheduling.cycle.stale_gangs import StaleState
-from dra_scheduling.cycle.unready_gangs import NO_TIMEOUT, UnreadyState
-from dra_scheduling.cycle.victim_changes import VictimChangeState
+from dra_scheduling.cycle.attempts.mix_learning import MixState
+from dra_scheduling.cycle.background.searches import BackgroundState
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedState
+from dra_scheduling.cycle.evictions.faulty_devices import FaultState
+from dra_scheduling.cycle.evictions.search_pauses import PausedSearch
+from dra_scheduling.cycle.gang_health.gang_moves import GangMoveState
+from dra_scheduling.cycle.gang_health.held_replacements import DEFAULT_SECONDS, ReplacementsState
+from dra_scheduling.cycle.gang_health.leader_admission import LeadersState
+from dra_scheduling.cycle.gang_health.spare_search import SpareState
+from dra_scheduling.cycle.gang_health.stale_gangs import StaleState
+from dra_scheduling.cycle.gang_health.unready_gangs import NO_TIMEOUT, UnreadyState
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT, ReserveState
+from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
+from dra_scheduling.cycle.holds.held_moves import HeldMove
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.disrupt import DisruptState
+from dra_scheduling.cycle.nodes.provision_state import ProvisionState
+from dra_scheduling.cycle.pending.pending_pods import PendingState
+from dra_scheduling.cycle.pending.share_changes import Shares
+from dra_scheduling.cycle.pending.victim_changes import VictimChangeState
 from dra_scheduling.devices.ledger import Charge, Cooldown, Holder
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES
-from dra_scheduling.fit.score_profiles import PACK, profile_named
-from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.fit.scoring.profiles import PACK, profile_named
+from dra_scheduling.jobs.members.membership import Grouping
 from dra_scheduling.jobs.staleness import DEFAULT_GRACE
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS, TopologyArgs
 from dra_scheduling.provisioning.expected_devices import VanishedPool
 from dra_scheduling.queues.amounts import DeviceResource

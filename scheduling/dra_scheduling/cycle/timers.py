@@ -5,8 +5,8 @@ from typing import Protocol
 
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.instancetypes import Failure, InstanceType
 
 
 class BackoffTimers:

@@ -14,11 +14,11 @@ from dra_scheduling.disruption.protection import gang_protection, is_protected, 
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import REPLACES, is_to_go
-from dra_scheduling.model.nodeclaims import NEVER, NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.nodeclaims import NEVER, NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT, INITIALIZED, is_own
-from dra_scheduling.provisioning.waiting_gangs import awaits_nodes, gang_of
+from dra_scheduling.provisioning.gangs.waiting_gangs import awaits_nodes, gang_of
 
 DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 PRIORITY_SCALE = 2.0**25

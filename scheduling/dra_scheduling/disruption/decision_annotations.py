@@ -6,8 +6,8 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
-from dra_scheduling.model.formats import json_problem, versioned
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.metadata.format_versions import json_problem, versioned
 
 RETRY_AFTER = "dra-scheduler.dev/disruption-retry-after"
 """On a NodeClaim whose disruption was given up: until when none is tried again (RFC 3339, UTC)."""

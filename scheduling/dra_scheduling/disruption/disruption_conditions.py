@@ -17,8 +17,8 @@ from dra_scheduling.disruption.execution import EXPIRED
 from dra_scheduling.disruption.methods import DRIFTED, EMPTY, UNDERUTILIZED
 from dra_scheduling.disruption.next_decision import has_expired
 from dra_scheduling.model.conditions import Condition, with_condition, without_condition
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     CONSOLIDATABLE,
     DISRUPTION_REASON,

@@ -3,7 +3,7 @@
 import msgspec
 
 from dra_scheduling.disruption.decision_annotations import DecisionRecord
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 
 
 class Create(msgspec.Struct, frozen=True, kw_only=True):

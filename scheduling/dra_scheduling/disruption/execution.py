@@ -27,11 +27,11 @@ from dra_scheduling.disruption.protection import is_protected
 from dra_scheduling.disruption.simulate_scheduling import WhatIfOptions, needed_nodes, simulation
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES, is_to_go
-from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT, INITIALIZED, is_own
-from dra_scheduling.provisioning.in_flight_nodeclaims import has_failed
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_failed
 
 EXPIRED = "Expired"
 GIVEN_UP = "DisruptionGivenUp"

@@ -4,12 +4,12 @@ from collections.abc import Iterable, Mapping
 from math import inf
 
 from dra_scheduling.basics.times import duration_of, seconds_of
-from dra_scheduling.disruption.pod_budgets import PodBudgets
+from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.jobs.job import DisruptionMode
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
 

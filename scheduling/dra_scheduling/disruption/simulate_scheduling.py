@@ -15,8 +15,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import Statement
 from dra_scheduling.disruption.disruption_view import DisruptionView
 from dra_scheduling.disruption.prices import price_of
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions
 from dra_scheduling.provisioning.pending_pod import PendingPod, ask

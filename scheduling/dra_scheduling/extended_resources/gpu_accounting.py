@@ -2,7 +2,7 @@
 
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.extended_resources.resource_names import implicit_name
-from dra_scheduling.model.bindrequests import ReceivedGPU
+from dra_scheduling.model.crds.bindrequests import ReceivedGPU
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import DeviceResource
 

@@ -5,19 +5,19 @@ from collections.abc import Mapping
 import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Chosen, Exhausted, Impossible
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.allocation.search_reporter import Reporter
+from dra_scheduling.allocation.solver.search_reporter import Reporter
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.fit.node_host import AllocatingNodeHost, ClaimDevices, NodeHost
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
-from dra_scheduling.fit.ranking import Fit, Refused, Unknown, Verdict
+from dra_scheduling.fit.ranking.node_ranking import Fit, Refused, Unknown, Verdict
 from dra_scheduling.fit.rule import Check
 from dra_scheduling.fit.rules import first_refusal, first_resource_refusal
-from dra_scheduling.fit.score_profiles import Score
-from dra_scheduling.fit.score_terms import FeasibleNode, has_devices, joined_devices
+from dra_scheduling.fit.scoring.profiles import Score
+from dra_scheduling.fit.scoring.terms import FeasibleNode, has_devices, joined_devices
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.node_state import NodeSignature, NodeState
 

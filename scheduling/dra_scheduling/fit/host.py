@@ -1,7 +1,7 @@
 """A place for a pod, as rules see it: an existing node, or a set of instance types that a NodeClaim may become.
 
 `Host` has what does not depend on the machine: labels, taints and ports. `ResourceHost` adds room and devices. Its
-implementations are `fit/node_host.py` and `provisioning/instance_types_host.py`.
+implementations are `fit/node_host.py` and `provisioning/hosts/instance_types_host.py`.
 """
 
 from abc import ABC, abstractmethod

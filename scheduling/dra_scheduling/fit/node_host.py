@@ -8,10 +8,10 @@ import msgspec
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Answer, Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocation_refusals import out_of_time
 from dra_scheduling.allocation.allocator import allocate, fulfil, known_answer, survey
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.node_answers import NodeAnswers
 from dra_scheduling.allocation.search_budget import SearchBudget
-from dra_scheduling.allocation.search_reporter import Reporter
+from dra_scheduling.allocation.solver.search_reporter import Reporter
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.resources import PODS, Resources
 from dra_scheduling.devices import PoolIndex
@@ -19,7 +19,7 @@ from dra_scheduling.devices.ledger import Ledger
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.host import Host, MachineDevices, ResourceHost
-from dra_scheduling.fit.node_resources_fit import insufficient
+from dra_scheduling.fit.plugins.node_resources_fit import insufficient
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.state.change_log import ChangeLog

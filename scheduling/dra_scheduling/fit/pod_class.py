@@ -6,7 +6,7 @@ have the same pod class as long as neither claim is allocated.
 What tells classes apart is what rules read (`Rule.signature`) and their claims. Three pods ask for one cpu; the third
 tolerates a taint. Names, labels that no rule reads and images that no node has make no difference:
 
->>> from dra_scheduling.allocation.pod_claims import ResolvedClaims
+>>> from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 >>> from dra_scheduling.model.pods import Pod
 >>> from dra_scheduling.wire import read_as
 >>> asks = {"name": "main", "resources": {"requests": {"cpu": "1"}}}
@@ -38,16 +38,16 @@ from operator import attrgetter
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.extended_resources.class_index import ClassIndex
-from dra_scheduling.fit.domain_ranking import DomainRanking
-from dra_scheduling.fit.kind_rules import kind_scores
-from dra_scheduling.fit.ordered_nodes import OrderedNodes
 from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_signature, display_name
-from dra_scheduling.fit.ranking import Fit, Ranking, Refused
+from dra_scheduling.fit.ranking.domain_ranking import DomainRanking
+from dra_scheduling.fit.ranking.node_ranking import Fit, Ranking, Refused
+from dra_scheduling.fit.ranking.ordered_nodes import OrderedNodes
+from dra_scheduling.fit.ranking.signature_rules import kind_scores
 from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
@@ -151,7 +151,7 @@ class PodClass:
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.kind = ""
-        """What `cycle/likenesses` has found its pods to be."""
+        """What `cycle/pending/equivalence` has found its pods to be."""
         self.used_in = 0
         """The period of its cache in which it was last asked for."""
         self.local: PodClass | None = None

@@ -7,10 +7,10 @@ from weakref import WeakValueDictionary
 
 import msgspec
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
-from dra_scheduling.allocation.claim_validation import Title
-from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.validation import Title
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.pod_resize import incoming_surplus
 from dra_scheduling.basics.reasons import Refusal

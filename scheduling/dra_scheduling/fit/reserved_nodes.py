@@ -11,7 +11,7 @@ from dra_scheduling.charges.cluster_charges import ClusterCharges
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.run_times import end_of
 from dra_scheduling.jobs.system_pods import is_system_pod
-from dra_scheduling.model.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
+from dra_scheduling.model.crds.holds import RESERVATION, Hold, ReservationTerms, whole_amounts
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable

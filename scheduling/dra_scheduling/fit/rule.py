@@ -11,17 +11,17 @@ apply, or a refusal for all hosts. `score` (PreScore) runs once, too. Then each 
 from collections.abc import Callable, Hashable, Sequence
 from typing import Any, ClassVar, Generic, NamedTuple, Protocol, TypeVar
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.scoring import StorageFit
-from dra_scheduling.charges.limits import Headroom
-from dra_scheduling.fit.device_waste import DeviceWaste
+from dra_scheduling.charges.queue_limits import Headroom
 from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_needs import PodNeeds
-from dra_scheduling.fit.ranking import OnlyNodes
+from dra_scheduling.fit.ranking.node_ranking import OnlyNodes
 from dra_scheduling.fit.reserved_nodes import ReservedNodes
-from dra_scheduling.fit.score_profiles import RuleScore
+from dra_scheduling.fit.scoring.device_waste import DeviceWaste
+from dra_scheduling.fit.scoring.profiles import RuleScore
 from dra_scheduling.jobs.failed_starts import FailedStarts
 from dra_scheduling.jobs.gang_nodes import GangNodes
 from dra_scheduling.model.node_selectors import NodeSelectorTerm

@@ -5,37 +5,37 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import COMPARISON_OPERATORS, DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import term_matches
 from dra_scheduling.basics.scoring import StorageFit
-from dra_scheduling.fit.device_plugin_migration import DevicePluginMigration
-from dra_scheduling.fit.dynamic_resources import AllocatedClaims, DynamicResources
-from dra_scheduling.fit.extended_resources import ExtendedResources
-from dra_scheduling.fit.held_for_gang import HeldForGang
 from dra_scheduling.fit.host import Host, ResourceHost
-from dra_scheduling.fit.image_locality import ImageLocality
-from dra_scheduling.fit.inter_pod_affinity import InterPodAffinity
-from dra_scheduling.fit.node_affinity import NodeAffinityRule, NodeSelectorRule
-from dra_scheduling.fit.node_allocatable_resources import NodeAllocatableResources
-from dra_scheduling.fit.node_declared_features import NodeDeclaredFeatures
-from dra_scheduling.fit.node_name import NodeName
-from dra_scheduling.fit.node_ports import NodePorts
-from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
-from dra_scheduling.fit.node_unschedulable import NodeInitialized, NodeUnschedulable
-from dra_scheduling.fit.node_volume_limits import NodeVolumeLimits
+from dra_scheduling.fit.plugins.device_plugin_migration import DevicePluginMigration
+from dra_scheduling.fit.plugins.dynamic_resources import AllocatedClaims, DynamicResources
+from dra_scheduling.fit.plugins.extended_resources import ExtendedResources
+from dra_scheduling.fit.plugins.held_for_gang import HeldForGang
+from dra_scheduling.fit.plugins.image_locality import ImageLocality
+from dra_scheduling.fit.plugins.inter_pod_affinity import InterPodAffinity
+from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule, NodeSelectorRule
+from dra_scheduling.fit.plugins.node_allocatable_resources import NodeAllocatableResources
+from dra_scheduling.fit.plugins.node_declared_features import NodeDeclaredFeatures
+from dra_scheduling.fit.plugins.node_name import NodeName
+from dra_scheduling.fit.plugins.node_ports import NodePorts
+from dra_scheduling.fit.plugins.node_resources_fit import NodeResourcesFit
+from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeUnschedulable
+from dra_scheduling.fit.plugins.node_volume_limits import NodeVolumeLimits
+from dra_scheduling.fit.plugins.pod_topology_spread import PodTopologySpread
+from dra_scheduling.fit.plugins.queue_limits import QueueLimitsRule
+from dra_scheduling.fit.plugins.reservation import Reservation
+from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
+from dra_scheduling.fit.plugins.unready_nodes import UnreadyNodes
+from dra_scheduling.fit.plugins.volume_binding import VolumeBindingRule
+from dra_scheduling.fit.plugins.volume_restrictions import VolumeRestrictions
+from dra_scheduling.fit.plugins.volume_zone import VolumeZone
 from dra_scheduling.fit.pod_needs import PodNeeds, Queries
-from dra_scheduling.fit.pod_topology_spread import PodTopologySpread
-from dra_scheduling.fit.queue_limits import QueueLimitsRule
-from dra_scheduling.fit.reservation import Reservation
 from dra_scheduling.fit.rule import Check, DomainRule, ResourceCheck, ResourceRule, Rule, RuleView, Wanted
-from dra_scheduling.fit.score_profiles import PACK, Profile
-from dra_scheduling.fit.taint_toleration import TaintToleration
-from dra_scheduling.fit.unready_nodes import UnreadyNodes
-from dra_scheduling.fit.volume_binding import VolumeBindingRule
-from dra_scheduling.fit.volume_restrictions import VolumeRestrictions
-from dra_scheduling.fit.volume_zone import VolumeZone
+from dra_scheduling.fit.scoring.profiles import PACK, Profile
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.change_log import ChangeLog

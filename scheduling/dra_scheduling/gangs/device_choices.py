@@ -10,9 +10,9 @@ from collections.abc import Container, Hashable, Iterator
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted
 from dra_scheduling.allocation.allocator import written
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.allocation.prioritized_list import ATTEMPT_COST, choose
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices import PoolOnNode

@@ -9,8 +9,8 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import charge_for, is_usable, place_hold
 from dra_scheduling.gangs.stand_ins import active_members
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.stand_in_pods import STAND_IN
-from dra_scheduling.model.holds import LEADER, Hold
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
+from dra_scheduling.model.crds.holds import LEADER, Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.assignments import Assignment
 

@@ -17,7 +17,7 @@ from dra_scheduling.gangs.gang_search import GOAL_STEPS, PLACEMENT_STEPS, GangSe
 from dra_scheduling.gangs.partial_gang import PartialGang
 from dra_scheduling.gangs.preferred_members import with_preferred_devices
 from dra_scheduling.gangs.shortfall import MemberKind, NextStep, Shortfall
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, OutOfBudget, Unschedulable, Waiting
 from dra_scheduling.topology.node_sets import NodeMask

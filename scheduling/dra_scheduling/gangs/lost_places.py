@@ -12,9 +12,9 @@ from dra_scheduling.cluster.pod_placement import NodeHints, decide_pod
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.gangs.stand_ins import with_claims
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.stand_in_pods import STAND_IN
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.claims import DeviceRequestAllocationResult, ResourceClaim
-from dra_scheduling.model.holds import REPLACEMENT, Hold, whole_amounts
+from dra_scheduling.model.crds.holds import REPLACEMENT, Hold, whole_amounts
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.model.volume_sources import Volume

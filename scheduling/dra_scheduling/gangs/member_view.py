@@ -2,15 +2,15 @@
 
 from collections.abc import Iterator
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.evaluate import Evaluator
-from dra_scheduling.fit.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.plugins.inter_pod_affinity import AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking import Fit, Summary, Unknown, Verdict
+from dra_scheduling.fit.ranking.node_ranking import Fit, Summary, Unknown, Verdict
 from dra_scheduling.gangs.domain_room import ClassRoom, RoomTree, room_of
 from dra_scheduling.gangs.node_room import PodRoom
 from dra_scheduling.gangs.shortfall import NextStep, terms_of_class

@@ -6,8 +6,8 @@ The search for victims adds to what is free. The placement of gangs tightens the
 from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.free_devices import NO_PROFILE

@@ -8,11 +8,11 @@ from collections.abc import Hashable, Iterator, Sequence
 from typing import NamedTuple
 
 from dra_scheduling.allocation.allocation_outcomes import Impossible
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ConstraintKind
-from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ConstraintKind
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import DEVICES, Alternatives, NodeCounter, pods_within

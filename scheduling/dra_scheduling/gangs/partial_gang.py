@@ -3,12 +3,12 @@
 from collections.abc import Hashable, Iterator
 from functools import cached_property
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.charges.limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.charges.queue_limits import FREES_QUOTA, OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import nodes_meant_for
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims

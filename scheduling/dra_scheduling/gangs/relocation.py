@@ -10,9 +10,9 @@ from dra_scheduling.cluster.held_places import charge_for
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.jobs.job import Job, MemberGroup
-from dra_scheduling.jobs.reached_minimums import running_members
+from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.staleness import stale_parts
-from dra_scheduling.model.holds import COOLDOWN, REPLACEMENT, HoldCharge
+from dra_scheduling.model.crds.holds import COOLDOWN, REPLACEMENT, HoldCharge
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
 

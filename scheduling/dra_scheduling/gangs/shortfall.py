@@ -6,17 +6,17 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
-from dra_scheduling.fit.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
+from dra_scheduling.fit.plugins.inter_pod_affinity import AffinityDomains, AntiAffinityDomains
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.topology_domains import Levels, levels_of
 from dra_scheduling.jobs.job import Job, MemberGroup
-from dra_scheduling.jobs.membership import member_rank
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.membership import member_rank
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import volume_claims
 from dra_scheduling.model.pods import Pod

@@ -14,9 +14,9 @@ from dra_scheduling.cluster.statement import EVICTED_AT, EvictedAs
 from dra_scheduling.gangs.job_placement import place_job
 from dra_scheduling.gangs.lost_places import is_alive, standing_in
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.jobs.stand_in_pods import STAND_IN
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Refused

@@ -11,11 +11,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.job_index import has_completed
-from dra_scheduling.jobs.stand_in_pods import STAND_IN, is_stand_in
+from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
-from dra_scheduling.model.fractions import share_named
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.fractions import share_named
 from dra_scheduling.model.node_selectors import Toleration
 from dra_scheduling.model.pods import Pod, PodResourceClaim, PodResourceClaimStatus, PodSpec, PodStatus
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import Job
-from dra_scheduling.model.podgroups import TopologyConstraint
+from dra_scheduling.model.crds.podgroups import TopologyConstraint
 from dra_scheduling.topology.node_sets import NodeMask, Partition
 
 DomainPath = tuple[str, ...]

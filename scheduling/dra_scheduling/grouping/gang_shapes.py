@@ -19,11 +19,11 @@ from dra_scheduling.jobs.families.grove import GROVE_TOPOLOGY
 from dra_scheduling.jobs.families.leader_worker_set import LWS_SIZE
 from dra_scheduling.jobs.families.ray import RAY_HEAD
 from dra_scheduling.jobs.job import Job, JobKey
-from dra_scheduling.jobs.kai_groups import spec_of, tree_of
-from dra_scheduling.jobs.owner_kinds import FAMILIES
-from dra_scheduling.jobs.roster import Roster, Seat, state_of
+from dra_scheduling.jobs.members.member_counts import Roster, Seat, state_of
+from dra_scheduling.jobs.owners.owner_kinds import FAMILIES
+from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
 from dra_scheduling.jobs.stages import Stages
-from dra_scheduling.model.podgroups import NO_CONSTRAINT, SubGroup
+from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup
 
 __all__ = [
     "GROVE_TOPOLOGY", "LWS_SIZE", "MOST_DIGITS", "MOST_SUBGROUPS", "RAY_HEAD", "SHAPES", "GangShape", "ShapeInput",

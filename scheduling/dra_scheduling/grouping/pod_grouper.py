@@ -12,8 +12,7 @@ from dra_scheduling.basics.times import duration_of
 from dra_scheduling.jobs.families.family import GangShape, ShapeInput, UngroupableError, annotated_shape
 from dra_scheduling.jobs.ignored_topology import ignored_levels, required_levels
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.kai_groups import SEGMENTS_ANNOTATION, job_of_group, spec_of
-from dra_scheduling.jobs.membership import (
+from dra_scheduling.jobs.members.membership import (
     Grouping,
     GroupSource,
     Membership,
@@ -24,8 +23,9 @@ from dra_scheduling.jobs.membership import (
     membership_of,
     relay_key,
 )
-from dra_scheduling.jobs.owner_index import LONGEST_LINEAGE, OwnerIndex
-from dra_scheduling.jobs.owner_kinds import (
+from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.owners.owner_index import LONGEST_LINEAGE, OwnerIndex
+from dra_scheduling.jobs.owners.owner_kinds import (
     WATCHED_OWNERS,
     GroupedBy,
     OwnerKind,
@@ -34,15 +34,15 @@ from dra_scheduling.jobs.owner_kinds import (
     group_and_kind,
     owner_kind,
 )
-from dra_scheduling.jobs.owner_terms import NO_TERMS, OwnerTerms
-from dra_scheduling.jobs.time_terms import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
+from dra_scheduling.jobs.run_time_annotations import NO_TIMES, RELAYED_TIMES, TimeTerms, deadline_terms, time_terms
+from dra_scheduling.jobs.sources.kai_podgroups import SEGMENTS_ANNOTATION, job_of_group, spec_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.formats import versioned
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, MANAGED_BY, PodGroup
+from dra_scheduling.model.metadata.format_versions import versioned
+from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNOTATION, NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.shards import SHARD_LABEL
-from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION, NO_DESCRIPTION, Description
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import InvalidObjectError, KubernetesObject, key_of, read_as, write_value

@@ -10,7 +10,7 @@ from dra_scheduling.instancetypes.offerings import (
     MOST_CHARACTERS,
     offering_requirements,
 )
-from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 
 __all__ = [

@@ -3,7 +3,7 @@
 import re
 
 from dra_scheduling.instancetypes.instance_type_faults import Findings
-from dra_scheduling.model.instancetypes import DeviceGroup
+from dra_scheduling.model.crds.instancetypes import DeviceGroup
 from dra_scheduling.model.slices import Device
 
 MOST_CONDITIONS = 4

@@ -10,7 +10,7 @@ from dra_scheduling.instancetypes.consumable_capacity import check_policies
 from dra_scheduling.instancetypes.device_groups import INDEX, at_index
 from dra_scheduling.instancetypes.instance_type_faults import Findings
 from dra_scheduling.instancetypes.node_allocatable_resources import check_node_resources
-from dra_scheduling.model.instancetypes import DeviceGroup, InstanceDevices
+from dra_scheduling.model.crds.instancetypes import DeviceGroup, InstanceDevices
 from dra_scheduling.model.slices import Counter, DeviceCounterConsumption
 from kube_cel.quantity import Quantity
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.model.instancetypes import CounterSetGroup, DeviceGroup, InstanceDevices
+from dra_scheduling.model.crds.instancetypes import CounterSetGroup, DeviceGroup, InstanceDevices
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.slices import CounterSet, Device, DeviceAttribute
 

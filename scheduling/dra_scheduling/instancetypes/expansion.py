@@ -23,8 +23,8 @@ from dra_scheduling.instancetypes.offerings import (
 )
 from dra_scheduling.instancetypes.slice_templates import published_slices, template_slices, with_values
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.instancetypes import InstanceDevices, InstanceOffering, InstanceType, InstanceTypeSpec
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.instancetypes import InstanceDevices, InstanceOffering, InstanceType, InstanceTypeSpec
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.model.storage import CSINode, CSINodeDriver, CSINodeSpec, VolumeNodeResources
 from dra_scheduling.template_devices import AttributeBindings, DeviceHostType, Scope, TemplateDevices

@@ -9,7 +9,7 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.instancetypes.expansion import Expanded, expand
 from dra_scheduling.instancetypes.instance_type_faults import InstanceTypeFault
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL, DriverDevices, InstanceType, InstanceTypeStatus
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL, DriverDevices, InstanceType, InstanceTypeStatus
 from kube_cel.quantity import NANO_PER_UNIT, Quantity
 
 VALID = "Valid"

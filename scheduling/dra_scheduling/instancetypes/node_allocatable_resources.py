@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from dra_scheduling.devices.consumable_capacity import full_name
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.instancetypes.instance_type_faults import Findings
-from dra_scheduling.model.instancetypes import DeviceGroup
+from dra_scheduling.model.crds.instancetypes import DeviceGroup
 from dra_scheduling.model.slices import NodeAllocatableMapping, NodeAllocatableResource
 from kube_cel.quantity import Quantity
 

@@ -7,7 +7,7 @@ import msgspec
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged, on_new_nodes, under_present_name
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
-from dra_scheduling.fit.taint_toleration import is_tolerated
+from dra_scheduling.fit.plugins.taint_toleration import is_tolerated
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import REFUSING_EFFECTS, Taint, Toleration

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClassRef
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClassRef
 
 DELEGATED = "dra-scheduler.dev/delegated"
 GANGS = "dra-scheduler.dev/gangs"

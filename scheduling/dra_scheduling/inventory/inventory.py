@@ -25,12 +25,12 @@ from dra_scheduling.inventory.nominations import (
 )
 from dra_scheduling.inventory.tainted_devices import TaintedDevices
 from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.template_devices import AttributeBindings
 

@@ -7,9 +7,9 @@ import msgspec
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.inventory.delegation import node_class_label
+from dra_scheduling.model.crds.nodeclaims import NodeRequirement
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeRequirement
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 
 

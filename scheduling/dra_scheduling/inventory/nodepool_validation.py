@@ -7,8 +7,8 @@ from dra_scheduling.basics.requirements import Requirement, under_present_name, 
 from dra_scheduling.basics.times import duration_of
 from dra_scheduling.instancetypes import MOST_CHARACTERS, InstanceTypeFault
 from dra_scheduling.inventory.nodepool_templates import required
-from dra_scheduling.model.nodeclaims import NEVER, NodeRequirement
-from dra_scheduling.model.nodepools import DisruptionBudget, NodePool
+from dra_scheduling.model.crds.nodeclaims import NEVER, NodeRequirement
+from dra_scheduling.model.crds.nodepools import DisruptionBudget, NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL
 
 TEMPLATE = "spec.template.spec"

@@ -9,9 +9,9 @@ from collections.abc import Iterable
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.model.formats import FORMAT_VERSION, NOMINATED_PODS_VERSION, version_problem
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.metadata.format_versions import FORMAT_VERSION, NOMINATED_PODS_VERSION, version_problem
 from dra_scheduling.model.pods import Pod
 
 NOMINATED_PODS = "dra-scheduler.dev/nominated-pods"

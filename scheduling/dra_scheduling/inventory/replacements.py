@@ -1,6 +1,6 @@
 """The annotations that link a disrupted NodeClaim and its replacement."""
 
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 
 DISRUPTION = "dra-scheduler.dev/disruption"
 """On a NodeClaim that is to go, until it is deleted or the decision is given up: why, since when, and what comes."""

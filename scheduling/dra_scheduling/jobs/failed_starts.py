@@ -6,7 +6,7 @@ from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.eviction_records import EvictionRecord, GangReadiness
+from dra_scheduling.model.crds.eviction_records import EvictionRecord, GangReadiness
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 

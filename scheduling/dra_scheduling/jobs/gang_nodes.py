@@ -6,7 +6,7 @@ from typing import NamedTuple
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.model.holds import GANG_NODE, Beneficiary, Hold
+from dra_scheduling.model.crds.holds import GANG_NODE, Beneficiary, Hold
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.hold_book import HoldBook

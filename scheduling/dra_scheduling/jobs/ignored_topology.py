@@ -1,7 +1,7 @@
 """Finds a required topology on a pod that the pod's job does not honour."""
 
 from dra_scheduling.jobs.job import Job, MemberGroup
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.pods import Pod
 
 REQUIRED_PLACEMENT = "kai.scheduler/topology-required-placement"

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, PREEMPTIBLE, TopologyConstraint
 from dra_scheduling.model.pods import Pod, PodResourceClaim, Rank
 
 LONE_POD, POD_GROUP, KUBERNETES_GROUP = "Pod", "PodGroup", "PodGroup.scheduling.k8s.io"

@@ -10,12 +10,10 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, LONE_POD, Job, JobKey, LaterMembers
-from dra_scheduling.jobs.kai_groups import job_of_group
 from dra_scheduling.jobs.kept_queues import KeptQueues
-from dra_scheduling.jobs.kubernetes_trees import KubernetesTrees
-from dra_scheduling.jobs.later_members import later_members
-from dra_scheduling.jobs.member_tally import CountedMember, MemberTally
-from dra_scheduling.jobs.membership import (
+from dra_scheduling.jobs.members.later_members import later_members
+from dra_scheduling.jobs.members.member_tally import CountedMember, MemberTally
+from dra_scheduling.jobs.members.membership import (
     Grouping,
     GroupSource,
     Membership,
@@ -29,16 +27,26 @@ from dra_scheduling.jobs.membership import (
     missing_group,
     queue_relay,
 )
-from dra_scheduling.jobs.owner_index import Lineage, OwnerIndex, OwnerKey
-from dra_scheduling.jobs.owner_kinds import is_vital
+from dra_scheduling.jobs.members.raised_minimums import RaisedMinimums
+from dra_scheduling.jobs.members.siblings import Siblings
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.owners.owner_index import Lineage, OwnerIndex, OwnerKey
+from dra_scheduling.jobs.owners.owner_kinds import is_vital
 from dra_scheduling.jobs.pod_replacements import evictions_survived, replacement_of, seconds_until_replaced
-from dra_scheduling.jobs.raised_minimums import RaisedMinimums
-from dra_scheduling.jobs.siblings import Siblings
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.run_time_annotations import TimeTerms, deadline_terms, time_terms
+from dra_scheduling.jobs.sources.composite_podgroups import KubernetesTrees
+from dra_scheduling.jobs.sources.kai_podgroups import job_of_group
 from dra_scheduling.jobs.system_pods import SYSTEM_PRIORITY
-from dra_scheduling.jobs.time_terms import TimeTerms, deadline_terms, time_terms
-from dra_scheduling.jobs.workload_lives import WorkloadLives
+from dra_scheduling.jobs.workload_lifecycle import WorkloadLives
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.podgroups import (
+    POD_GROUP_ANNOTATION,
+    SUBGROUP_LABEL,
+    JobObject,
+    PodGroup,
+    PriorityClass,
+    Topology,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kinds import KIND_NAMES
 from dra_scheduling.model.kubernetes_groups import (
@@ -46,14 +54,6 @@ from dra_scheduling.model.kubernetes_groups import (
     KubernetesGroup,
     KubernetesPodGroup,
     KubernetesWorkload,
-)
-from dra_scheduling.model.podgroups import (
-    POD_GROUP_ANNOTATION,
-    SUBGROUP_LABEL,
-    JobObject,
-    PodGroup,
-    PriorityClass,
-    Topology,
 )
 from dra_scheduling.model.pods import Pod, Rank
 from dra_scheduling.model.workloads import BatchJob, Deployment, MetadataObject, OwnerObject

@@ -1,6 +1,6 @@
 """The queues that bound pods keep when their owners are deleted, orphan them or get another label."""
 
-from dra_scheduling.model.kept_queue import kept_queue
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Pod
 
 

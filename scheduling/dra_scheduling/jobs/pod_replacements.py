@@ -5,7 +5,7 @@ from collections.abc import Mapping
 
 from dra_scheduling.jobs.families.built_in import JOB, backoff_seconds, replacement_by, retries_left
 from dra_scheduling.jobs.families.family import MemberPlace, Replacement
-from dra_scheduling.jobs.owner_kinds import labelled_family, owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import labelled_family, owner_kind
 from dra_scheduling.jobs.stages import Stages
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod

@@ -4,9 +4,9 @@ from collections.abc import Callable, Mapping
 
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.reached_minimums import ReachedMinimums, running_members
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, running_members
 from dra_scheduling.jobs.staleness import stale_parts
-from dra_scheduling.model.holds import REPLACEMENT
+from dra_scheduling.model.crds.holds import REPLACEMENT
 from dra_scheduling.state.hold_book import HoldBook
 
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.time_terms import TimeTerms, time_terms
+from dra_scheduling.jobs.run_time_annotations import TimeTerms, time_terms
 from dra_scheduling.model.pods import Pod
 
 

@@ -10,16 +10,16 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from dra_scheduling.basics.mappings import exchange
-from dra_scheduling.jobs.owner_shards import OwnerShards, owner_id
-from dra_scheduling.model.holds import HoldSet
-from dra_scheduling.model.kept_queue import kept_queue
+from dra_scheduling.jobs.owners.owner_shards import OwnerShards, owner_id
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.kinds import KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
-from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION, PodGroup
+from dra_scheduling.model.metadata.kept_queue import kept_queue
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.queues import Queue, QueueUsage
 from dra_scheduling.model.shards import INHERITED, OF_SHARD, OWN_USAGE, WRITER_LABEL, Shard, scheduler_of
 from dra_scheduling.model.workloads import OwnerObject
 

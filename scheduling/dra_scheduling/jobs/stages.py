@@ -8,10 +8,10 @@ from msgspec.structs import replace
 
 from dra_scheduling.jobs.families.family import MemberPlace, WorkloadFamily, whole_number
 from dra_scheduling.jobs.job import Job, MemberGroup, replica_leaf
-from dra_scheduling.jobs.kai_groups import spec_of, tree_of
-from dra_scheduling.jobs.roster import Roster
-from dra_scheduling.model.podgroups import TopologyConstraint
-from dra_scheduling.model.workload_descriptions import DescribedPart, Description
+from dra_scheduling.jobs.members.member_counts import Roster
+from dra_scheduling.jobs.sources.kai_podgroups import spec_of, tree_of
+from dra_scheduling.model.crds.podgroups import TopologyConstraint
+from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 
 
 class PartState(Enum):

@@ -7,8 +7,8 @@ from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.jobs.job import Job, MemberGroup
 from dra_scheduling.jobs.job_index import JobIndex
-from dra_scheduling.jobs.reached_minimums import ReachedMinimums, reached_minimums, running_members
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums, running_members
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.pods import Pod
 

@@ -1,7 +1,7 @@
 """The Events (v1) about evicted pods. No decision reads them, but only they keep why a pod had to go, and for whom."""
 
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
 from dra_scheduling.model.pods import Pod
 
 EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled,reason!=FailedScheduling"

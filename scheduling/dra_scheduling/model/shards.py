@@ -6,9 +6,9 @@ The label and the meaning of its absence are those of KAI's node pools.
 from collections.abc import Mapping
 
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.queues import USAGE_NAME
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.model.queues import USAGE_NAME
 
 SHARD_LABEL = "kai.scheduler/node-pool"
 DEFAULT_SHARD = "default"

@@ -15,8 +15,8 @@ from dra_scheduling.nodeclaims.conditions_and_steps import (
     Wait,
     is_own,
 )
-from dra_scheduling.nodeclaims.foreign_nodeclaims import gate_step
 from dra_scheduling.nodeclaims.initialization_gate import published_devices, shut_by
+from dra_scheduling.nodeclaims.karpenter_nodeclaims import gate_step
 from dra_scheduling.nodeclaims.lifecycle import Deadlines, NodeClaimSituation, next_step
 from dra_scheduling.nodeclaims.node_slices import NodeSlices
 from dra_scheduling.nodeclaims.nodepool_status import pool_status

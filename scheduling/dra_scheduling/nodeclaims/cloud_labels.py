@@ -2,11 +2,11 @@
 
 from dra_scheduling.basics.requirements import REGION_LABEL, ZONE_LABEL
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import INSTANCE_TYPE_LABEL
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM
 from dra_scheduling.nodeclaims.conditions_and_steps import LABELS_AS_PROMISED
-from dra_scheduling.nodeclaims.launching import ARCHITECTURE, OPERATING_SYSTEM
 
 CLOUD_LABELS = (INSTANCE_TYPE_LABEL, ZONE_LABEL, REGION_LABEL, ARCHITECTURE, OPERATING_SYSTEM)
 

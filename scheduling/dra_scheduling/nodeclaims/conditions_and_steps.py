@@ -3,9 +3,9 @@
 import msgspec
 
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.instancetypes import FailedOffering, Failure
+from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim, NodeClaimStatus
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import OWN_GROUP, NodeClaim, NodeClaimStatus
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Pod
 
 __all__ = ["INITIALIZED_LABEL", "OWN_GROUP"]

@@ -6,8 +6,8 @@ import msgspec
 
 from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory import requested_drivers
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, UNREGISTERED_TAINT
 from dra_scheduling.nodeclaims.initialization_gate import shut_by

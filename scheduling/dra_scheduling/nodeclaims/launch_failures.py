@@ -12,8 +12,8 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL, Expanded
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import FailedOffering, Failure, InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DEVICES_AS_PROMISED,

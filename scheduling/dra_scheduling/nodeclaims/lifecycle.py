@@ -15,9 +15,9 @@ from dra_scheduling.instancetypes import Expanded
 from dra_scheduling.inventory.nodepool_validation import requirement_faults
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
-from dra_scheduling.model.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import REGISTERED_LABEL, Node
 from dra_scheduling.nodeclaims.cloud_labels import CLOUD_LABELS, label_mismatch
 from dra_scheduling.nodeclaims.conditions_and_steps import (

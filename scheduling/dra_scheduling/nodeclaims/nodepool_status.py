@@ -8,8 +8,8 @@ from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.instancetypes import InstanceTypeFault
 from dra_scheduling.inventory.nodepool_validation import pool_faults
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool, NodePoolStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
 from dra_scheduling.nodeclaims.conditions_and_steps import READY
 from kube_cel.quantity import Quantity

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.times import duration_of, seconds_of, time_of
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import (
     DISRUPTED_TAINT,

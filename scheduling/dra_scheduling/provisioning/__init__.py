@@ -1,6 +1,6 @@
 """Nodes for pods that no node takes."""
 
-from dra_scheduling.provisioning.in_flight_nodeclaims import (
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import (
     has_failed,
     is_double,
     is_in_flight,

@@ -5,18 +5,18 @@ from typing import NamedTuple
 
 import msgspec
 
-from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, admin_refusal
+from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, admin_refusal
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import NODE_NAME_FIELD, Requirement, Requirements
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.node_allocatable_resources import total_requests
+from dra_scheduling.fit.plugins.node_allocatable_resources import total_requests
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, PodResourceClaim
-from dra_scheduling.provisioning.host_spec import HostSpec
+from dra_scheduling.provisioning.hosts.host_spec import HostSpec
 from dra_scheduling.provisioning.node_allocatable_resources import OfNode, beyond
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.node_state import DAEMON_SET

@@ -9,10 +9,10 @@ from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import Machine, PoolTemplate
 from dra_scheduling.inventory.delegation import delegation_annotations, node_class_label
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimResources
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimResources
 from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT
-from dra_scheduling.provisioning.host_labels import pinned
+from dra_scheduling.provisioning.hosts.host_labels import pinned
 from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, requirements_of, written
 from dra_scheduling.provisioning.planned_node import PlannedNode
 

@@ -11,19 +11,19 @@ import msgspec
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.fit.taint_toleration import taint_text, untolerated
+from dra_scheduling.fit.plugins.taint_toleration import taint_text, untolerated
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory.replacements import is_to_go
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.lifecycle import gate_begins
-from dra_scheduling.provisioning.evaluate_host import evaluate_host
-from dra_scheduling.provisioning.hosts import there
-from dra_scheduling.provisioning.in_flight_nodeclaims import as_promised, unused_nodes_for
+from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of
+from dra_scheduling.provisioning.hosts.evaluate_host import evaluate_host
+from dra_scheduling.provisioning.hosts.existing_hosts import there
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import as_promised, unused_nodes_for
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.provisioning.planned_node import HostPlacement, PlanContext, PlannedNode
-from dra_scheduling.provisioning.waiting_gangs import gang_of
 from dra_scheduling.state.node_state import NodeState
 
 OF_DEVICES = ClusterEvent.DEVICES | ClusterEvent.SLICES

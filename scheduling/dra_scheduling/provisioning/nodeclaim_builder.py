@@ -12,8 +12,8 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Nominee, PoolTemplate
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS, nominee_annotations, nominees_of
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimResources, NodeClaimSpec, NodeRequirement
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimResources, NodeClaimSpec, NodeRequirement
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.nodeclaims.conditions_and_steps import TERMINATION
 from dra_scheduling.provisioning.planned_node import PlannedNode

@@ -9,9 +9,9 @@ from dra_scheduling.devices.selections import SelectorText, selection, wish
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import Machine, MachineTable, PoolTemplate
 from dra_scheduling.inventory.machine import in_base_units
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import NODE_POOL_LABEL
-from dra_scheduling.provisioning.in_flight_nodeclaims import has_no_machine
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import has_no_machine
 from dra_scheduling.provisioning.planned_node import PlannedNode
 from kube_cel import CompileError
 

@@ -8,9 +8,9 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.inventory.replacements import is_replacement, is_to_go
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
-from dra_scheduling.provisioning.in_flight_nodeclaims import in_flight
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight
 from dra_scheduling.template_devices import Replanning
 
 

@@ -6,8 +6,8 @@ from copy import copy
 import msgspec
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.claim_validation import Called
-from dra_scheduling.allocation.pod_claims import PodClaim, ResolvedClaims, resolve
+from dra_scheduling.allocation.claims.pod_claims import PodClaim, ResolvedClaims, resolve
+from dra_scheduling.allocation.claims.validation import Called
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.requirements import on_new_nodes
@@ -31,7 +31,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pod_requirements import Variant, variants
-from dra_scheduling.provisioning.preferred_terms import preferred_terms
+from dra_scheduling.provisioning.topology.preferred_terms import preferred_terms
 from dra_scheduling.template_devices import PodClaims, Replanning
 
 _encoder = msgspec.json.Encoder(enc_hook=str)

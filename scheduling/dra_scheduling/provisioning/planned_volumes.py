@@ -18,13 +18,13 @@ from dra_scheduling.basics.requirements import (
     merged,
     on_new_nodes,
 )
-from dra_scheduling.fit.node_volume_limits import limit_exceeded, wanted_attachments
-from dra_scheduling.fit.volume_restrictions import WantedDisks, restrictions
-from dra_scheduling.fit.volume_zone import volume_zones, zone_refusal
+from dra_scheduling.fit.plugins.node_volume_limits import limit_exceeded, wanted_attachments
+from dra_scheduling.fit.plugins.volume_restrictions import WantedDisks, restrictions
+from dra_scheduling.fit.plugins.volume_zone import volume_zones, zone_refusal
 from dra_scheduling.model.node_selectors import NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.host_labels import ALIASES, ZONE_ALIASES, sample_labels, with_aliases
-from dra_scheduling.provisioning.host_spec import HostSpec, Origin
+from dra_scheduling.provisioning.hosts.host_labels import ALIASES, ZONE_ALIASES, sample_labels, with_aliases
+from dra_scheduling.provisioning.hosts.host_spec import HostSpec, Origin
 from dra_scheduling.provisioning.pod_requirements import MAX_VARIANTS
 from dra_scheduling.state.assignments import VolumeUse
 from dra_scheduling.volumes.pod_volumes import DelayedClaim, PodVolumes, pod_volumes, volume_refusal, volume_title

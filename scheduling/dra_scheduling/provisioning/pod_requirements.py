@@ -12,7 +12,7 @@ import msgspec
 from dra_scheduling.basics.requirements import Requirement, merged, on_new_nodes, term_matches
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.provisioning.preferred_terms import PreferredDomains
+from dra_scheduling.provisioning.topology.preferred_terms import PreferredDomains
 from dra_scheduling.topology.domains import Domains
 
 MAX_VARIANTS = 32

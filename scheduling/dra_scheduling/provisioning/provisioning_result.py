@@ -8,8 +8,8 @@ from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
 from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.inventory.nodepool_validation import pool_faults
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Pod
 from dra_scheduling.provisioning.pending_pod import PendingPod
 from dra_scheduling.state.assignments import OutOfBudget, Unschedulable

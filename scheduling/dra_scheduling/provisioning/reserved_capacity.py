@@ -11,7 +11,7 @@ from dra_scheduling.basics.requirements import Requirement
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import MachineTable, PoolTemplate
-from dra_scheduling.inventory.reservations import (
+from dra_scheduling.inventory.capacity_reservations import (
     OfferingKey,
     limited_offerings,
     machines_in_use,

@@ -12,12 +12,12 @@ from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import base_units
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
-from dra_scheduling.fit.taint_toleration import untolerated
+from dra_scheduling.fit.plugins.taint_toleration import untolerated
 from dra_scheduling.inventory import PoolTemplate, requested_drivers
 from dra_scheduling.inventory.nodepool_templates import required, template_of
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import OWN_GROUP, NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.pending_pod import ask
 from dra_scheduling.state.assignments import Nominated, OutOfBudget, Refused

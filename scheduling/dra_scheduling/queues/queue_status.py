@@ -7,10 +7,10 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import in_short
 from dra_scheduling.model.conditions import Condition, with_condition
-from dra_scheduling.model.queues import QueueStatus
+from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, INFINITE, MEMORY, Amounts, figure
 from dra_scheduling.queues.fair_shares import ShareTable
-from dra_scheduling.queues.queue_terms import QueueProblem
+from dra_scheduling.queues.queue_spec import QueueProblem
 from dra_scheduling.queues.queue_tree import PARENT_PATH, QueueTree
 from dra_scheduling.queues.queue_warnings import queue_warnings, unlisted_warnings
 from kube_cel.quantity import Family, Quantity

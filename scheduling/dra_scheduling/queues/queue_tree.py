@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Mapping, Sequence
 
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
-from dra_scheduling.model.queues import USAGE_NAME, Queue, QueueUsage
+from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueUsage
 from dra_scheduling.model.shards import OWN_USAGE
 from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, DeviceResource
-from dra_scheduling.queues.queue_terms import QueueProblem, QueueTerms, terms_of
+from dra_scheduling.queues.queue_spec import QueueProblem, QueueTerms, terms_of
 
 ROOT = ""
 """The parent of the top-level queues."""

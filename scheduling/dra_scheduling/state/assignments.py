@@ -5,7 +5,7 @@ from collections.abc import Mapping
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
-from dra_scheduling.model.bindrequests import (
+from dra_scheduling.model.crds.bindrequests import (
     BindPromise,
     ExtendedResourceClaimAllocation,
     GroupClaims,

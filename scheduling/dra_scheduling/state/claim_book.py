@@ -12,8 +12,8 @@ from typing import NamedTuple
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.devices.ledger import Held, Ledger, Source, held_by, holder_of, special_holder, special_owner
-from dra_scheduling.model.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.claims import MAX_CONSUMERS_PER_CLAIM, AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.pods import Pod

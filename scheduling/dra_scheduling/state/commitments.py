@@ -12,10 +12,7 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.model.bindrequests import (
-    FAILED,
-    BindRequest,
-)
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise, VolumeUse

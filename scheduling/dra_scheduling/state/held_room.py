@@ -2,7 +2,7 @@
 
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.devices.ledger import Held, Source, held_by
-from dra_scheduling.model.holds import Hold
+from dra_scheduling.model.crds.holds import Hold
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.change_log import ChangeLog
 from dra_scheduling.state.claim_book import ClaimBook

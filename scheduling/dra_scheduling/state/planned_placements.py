@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator
 
 import msgspec
 
-from dra_scheduling.model.bindrequests import FAILED, BindPromise, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, BindPromise, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.state.assignments import Assignment, Promise

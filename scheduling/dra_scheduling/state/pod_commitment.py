@@ -2,7 +2,7 @@
 
 import msgspec
 
-from dra_scheduling.model.bindrequests import (
+from dra_scheduling.model.crds.bindrequests import (
     BindRequest,
     ExtendedResourceClaimAllocation,
     ResourceClaimAllocation,

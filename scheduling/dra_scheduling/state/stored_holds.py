@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet, HoldSetSpec
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.shards import INHERITED
 from dra_scheduling.state.hold_book import HoldBook

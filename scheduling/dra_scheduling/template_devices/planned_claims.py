@@ -6,9 +6,9 @@ from types import MappingProxyType
 import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Answer
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim
-from dra_scheduling.allocation.claim_validation import Called
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim
+from dra_scheduling.allocation.claims.validation import Called
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.model.claims import ResourceClaim

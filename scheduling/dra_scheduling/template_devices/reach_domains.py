@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
-from dra_scheduling.allocation.claim_query import ClaimQuery
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.requirements import Requirement, Requirements
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.selections import DeviceCriteria

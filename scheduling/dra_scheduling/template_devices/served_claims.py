@@ -5,8 +5,8 @@ from collections.abc import Iterator, Mapping, Sequence
 import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Chosen
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.flat_requests import FlatRequest
+from dra_scheduling.allocation.claims.query import ClaimQuery
 from dra_scheduling.basics.requirements import Requirement, Requirements, merged, on_new_nodes
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.bits import members

@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from msgspec.structs import replace
 
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
-from dra_scheduling.allocation.claim_validation import (
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.validation import (
     CLASS_MISSING,
     INVALID_CLASS,
     TOO_MANY_DEVICES,

@@ -6,7 +6,7 @@ import msgspec
 
 from dra_scheduling.allocation.allocation_outcomes import Impossible
 from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET, claims_of
-from dra_scheduling.allocation.claim_validation import TOO_MANY_DEVICES
+from dra_scheduling.allocation.claims.validation import TOO_MANY_DEVICES
 from dra_scheduling.allocation.prioritized_list import choose
 from dra_scheduling.basics.reasons import SHOWN_REASONS, ClusterEvent, Refusal, fold, without_repeated_hints
 from dra_scheduling.basics.requirements import Requirement

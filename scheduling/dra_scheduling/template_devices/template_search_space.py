@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
 
-from dra_scheduling.allocation.search_space import Group, SearchSpace
+from dra_scheduling.allocation.solver.search_space import Group, SearchSpace
 from dra_scheduling.devices import PoolOnNode
 from dra_scheduling.devices.attributes import AttributeSource
 from dra_scheduling.devices.bits import members

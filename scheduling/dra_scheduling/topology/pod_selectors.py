@@ -6,8 +6,8 @@ from typing import Generic, TypeVar
 import msgspec
 
 from dra_scheduling.basics.requirements import Requirement
-from dra_scheduling.model.evictions import PodDisruptionBudget
 from dra_scheduling.model.node_selectors import LabelSelector
+from dra_scheduling.model.pod_disruption_budgets import PodDisruptionBudget
 from dra_scheduling.model.pods import Pod
 
 Labels = Mapping[str, str]

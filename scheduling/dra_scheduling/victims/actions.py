@@ -16,10 +16,10 @@ from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt, SparingReclaim
 from dra_scheduling.victims.rights import AwaitLeaving, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.search.victim_search import NoVictims, Victims, VictimSearch
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_scheduling.victims.trials import Trials
 from dra_scheduling.victims.units import FREE
-from dra_scheduling.victims.victim_search import NoVictims, Victims, VictimSearch
 
 DELAYED = "preemption: delayed until "
 SPARING_STEPS = 2_000

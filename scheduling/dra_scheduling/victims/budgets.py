@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.disruption.pod_budgets import PodBudgets
+from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 
 

@@ -12,14 +12,14 @@ from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.gangs.node_counts import NodeCounter
 from dra_scheduling.jobs.run_times import last_end
-from dra_scheduling.model.bindrequests import CONSOLIDATE
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.queues.amounts import NODE_RESOURCES
-from dra_scheduling.victims.bounds import DemandRooms
 from dra_scheduling.victims.lost_work import ON_TIME, STOP_WORK, lost_seconds, lost_work
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor
 from dra_scheduling.victims.rights import Rights
-from dra_scheduling.victims.spare_devices import SpareDevices
+from dra_scheduling.victims.search.bounds import DemandRooms
+from dra_scheduling.victims.search.spare_devices import SpareDevices
 from dra_scheduling.victims.units import Cost, Unit, occupants_of
 
 GAINED_SECONDS = 3_600.0

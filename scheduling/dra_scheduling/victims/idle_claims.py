@@ -9,7 +9,7 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.state.claim_book import claim_source
 from dra_scheduling.victims.group_claims import SHOWN_CLAIMS
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.trials import Trials
+from dra_scheduling.victims.search.trials import Trials
 
 TRIAL_STEPS = 8_000
 

@@ -19,13 +19,13 @@ from dra_scheduling.jobs.job import LONE_POD, DisruptionMode, Job, JobKey
 from dra_scheduling.jobs.run_times import outlives_estimate_at, work_since
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.claims import EXACT_COUNT, ResourceClaim
-from dra_scheduling.model.holds import CONTROLLER, Hold, HoldCharge
+from dra_scheduling.model.crds.holds import CONTROLLER, Hold, HoldCharge
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.change_log import Everything
 from dra_scheduling.state.node_state import DAEMON_SET, charge_of
-from dra_scheduling.victims.node_bounds import NodeBounds
+from dra_scheduling.victims.search.node_bounds import NodeBounds
 
 KEPT_TABLES = 64
 Table = TypeVar("Table")

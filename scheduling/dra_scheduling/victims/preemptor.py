@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 import msgspec
 
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.charges.limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.fit.pod_class import PodClass
@@ -18,7 +18,7 @@ from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NODE_RESOURCES
 from dra_scheduling.state.assignments import Outcome, OutOfBudget, Refused, Unschedulable
-from dra_scheduling.victims.bounds import PodDemand
+from dra_scheduling.victims.search.bounds import PodDemand
 
 NEVER = "Never"
 COUNTED_CLASSES = 4

@@ -8,13 +8,13 @@ from msgspec.structs import replace
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.rules import static_refusal
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
-from dra_scheduling.model.bindrequests import BindPromise, Victim
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.crds.bindrequests import BindPromise, Victim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Promise
 from dra_scheduling.victims.group_claims import freed_group_claims
 from dra_scheduling.victims.occupants import Occupant, OccupantState
-from dra_scheduling.victims.victim_search import Victims
+from dra_scheduling.victims.search.victim_search import Victims
 
 LONGEST_GRACE_SECONDS = 365 * 86_400
 """A longer grace period counts as this one, so that its end is a date that can be written."""

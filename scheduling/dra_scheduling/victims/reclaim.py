@@ -9,8 +9,8 @@ from dra_scheduling.basics.mappings import plus
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.bindrequests import RECLAIM
-from dra_scheduling.model.holds import MOVE, REPLACEMENT, whole_amounts
+from dra_scheduling.model.crds.bindrequests import RECLAIM
+from dra_scheduling.model.crds.holds import MOVE, REPLACEMENT, whole_amounts
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.queues.amounts import NO_AMOUNTS, NODE_RESOURCES, Amounts

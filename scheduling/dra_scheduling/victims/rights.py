@@ -5,7 +5,7 @@ from typing import ClassVar
 
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.reasons import Refusal
-from dra_scheduling.model.bindrequests import PREEMPT
+from dra_scheduling.model.crds.bindrequests import PREEMPT
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupants, OccupantState, Standing
 from dra_scheduling.victims.preemptor import Preemptor

@@ -18,10 +18,10 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims.termination import MIRROR
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.state.node_state import DAEMON_SET
-from dra_scheduling.victims.bounds import DemandRooms
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.victims.preemptor import Preemptor
-from dra_scheduling.victims.trials import Trials
+from dra_scheduling.victims.search.bounds import DemandRooms
+from dra_scheduling.victims.search.trials import Trials
 
 OVERDUE_SECONDS = 900.0
 """A pod that is overdue for longer has no known end."""

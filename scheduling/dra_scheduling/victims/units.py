@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, DisruptionMode, Job, JobKey, MemberGroup
-from dra_scheduling.jobs.membership import LAST_TASK, task_order
+from dra_scheduling.jobs.members.membership import LAST_TASK, task_order
 from dra_scheduling.victims.lost_work import loss_of, stop_loss
 from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
 

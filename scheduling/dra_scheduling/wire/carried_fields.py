@@ -10,9 +10,9 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
-from dra_scheduling.model.formats import VERSION_KEY, version_problem, versioned
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.metadata.format_versions import VERSION_KEY, version_problem, versioned
 from dra_scheduling.wire.guarded_fields import GUARD
 
 CARRIED_ANNOTATION = "dra-scheduler.dev/carried-fields"

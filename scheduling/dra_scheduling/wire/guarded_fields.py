@@ -16,9 +16,15 @@ import msgspec
 from msgspec.structs import replace
 
 from dra_scheduling.model.base import Value
-from dra_scheduling.model.bindrequests import BindGang, BindPromise, BindRequest, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.claims import AllocationResult
-from dra_scheduling.model.formats import json_problem, versioned
+from dra_scheduling.model.crds.bindrequests import (
+    BindGang,
+    BindPromise,
+    BindRequest,
+    GroupClaims,
+    ResourceClaimAllocation,
+)
+from dra_scheduling.model.metadata.format_versions import json_problem, versioned
 
 GUARDED_ANNOTATION = "dra-scheduler.dev/guarded-fields"
 GUARD = "needs-a-newer-binder"

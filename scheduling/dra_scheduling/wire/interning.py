@@ -13,8 +13,8 @@ import msgspec
 from msgspec.structs import force_setattr, replace
 
 from dra_scheduling.model.base import ObjectMeta, Value
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.expiry import expiring
 from dra_scheduling.model.pods import ContainerImage, Node, Pod, PodSpec, PodStatus
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCapacity, ResourceSlice

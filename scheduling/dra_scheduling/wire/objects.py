@@ -7,16 +7,16 @@ from typing import Any, Generic, TypeVar, cast
 import msgspec
 
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION, ObjectMeta, Value
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestSpec
-from dra_scheduling.model.formats import json_problem
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestSpec
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.crds.podgroups import PodGroup, Topology
+from dra_scheduling.model.crds.queues import Queue, QueueUsage
 from dra_scheduling.model.ids import ObjectKey, shared_key
-from dra_scheduling.model.instancetypes import InstanceType
 from dra_scheduling.model.kinds import KIND_OF, REGISTRY, KubernetesObject
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroup, KubernetesWorkload
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
-from dra_scheduling.model.podgroups import PodGroup, Topology
-from dra_scheduling.model.queues import Queue, QueueUsage
+from dra_scheduling.model.metadata.format_versions import json_problem
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, restored_decision, restored_minimums
 from dra_scheduling.wire.decode_errors import WireFault, fault_of, with_keys
 from dra_scheduling.wire.guarded_fields import refused, with_guard, without_guard

@@ -6,13 +6,13 @@ import msgspec
 from dra_binder.plan import unknown_request
 from dra_binder.ports import Ports, WaitCause
 from dra_kube.errors import BudgetError, ConflictError
-from dra_scheduling.model.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import (
     MAX_CONSUMERS_PER_CLAIM,
     DeviceRequest,
     ResourceClaim,
     ResourceClaimStatus,
 )
+from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import NodeAllocatableResourceClaimStatus, Pod, PodExtendedResourceClaimStatus
 from dra_simulator.testing.fake_view import InMemoryChanges, InMemoryView

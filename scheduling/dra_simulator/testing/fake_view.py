@@ -6,15 +6,15 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
 from dra_binder.allocations import devices_of
-from dra_binder.barrier import gang_keys
+from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
 from dra_scheduling.basics.requirements import matches
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import (
     AllocationResult,
     ResourceClaim,
 )
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim

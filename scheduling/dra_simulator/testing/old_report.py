@@ -1,7 +1,7 @@
 """`InMemoryReport` as the first release had it. Only the table of moved names leads here."""
 
 from dra_binder.ports import WaitCause
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_simulator.testing.fake_ports import InMemoryReport
 

@@ -10,8 +10,8 @@ import msgspec
 
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod

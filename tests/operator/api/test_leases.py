@@ -6,7 +6,7 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import ApiError, ConflictError, UnclearError
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
-from dra_operator.api.leases import Election, Leadership
+from dra_operator.api.leader_election import Election, Leadership
 from dra_operator.settings import DEFAULT_NAMESPACE, Role, Settings
 
 LEASE_SECONDS = 15

@@ -14,10 +14,10 @@ from dra_operating.objects import at, raw
 from dra_operator.api.client import HttpApi
 from dra_operator.api.events import Recorder
 from dra_operator.api_resources import PODS
-from dra_operator.watch.audit import MANY_OBJECTS, Audit
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import PAGE
 from dra_operator.watch.intake import BadInput, Intake
+from dra_operator.watch.resync import MANY_OBJECTS, Audit
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod

@@ -19,8 +19,8 @@ from dra_operator.watch.intake import BadInput, Intake
 from dra_operator.watch.watches import Watches
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import KubernetesObject

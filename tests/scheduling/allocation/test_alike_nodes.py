@@ -4,14 +4,14 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import cel, claim, claim_spec, device, driver_class, node, pod, resource_slice
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.features import Features
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking import Fit, Refused
+from dra_scheduling.fit.ranking.node_ranking import Fit, Refused
 from dra_scheduling.model.claims import (
     DeviceClaim,
     DeviceConstraint,

@@ -9,7 +9,7 @@ from dra_cases.case_files import load_yaml
 from dra_scheduling.allocation.allocation_outcomes import Allocated, Impossible
 from dra_scheduling.allocation.allocation_results import with_share_ids
 from dra_scheduling.allocation.allocator import allocate
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.features import Features
 from dra_scheduling.basics.reasons import Refusal, fold
 from dra_scheduling.devices import NodePlace, PoolIndex

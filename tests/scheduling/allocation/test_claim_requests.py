@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import GPU_CLASS, all_request, claim_spec, device_class, match_attribute, request
-from dra_scheduling.allocation.claim_requests import (
+from dra_scheduling.allocation.claims.requests import (
     Alternative,
     ConstraintKind,
     ConstraintRule,

@@ -13,8 +13,8 @@ from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_kube.api import Json
 from dra_scheduling.allocation.allocator import allocate, fulfil
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import parse_claim
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import parse_claim
 from dra_scheduling.basics.close_attributes import DEFAULT_CLOSE, DEFAULT_CLOSE_TEXT, close_attributes_named
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler

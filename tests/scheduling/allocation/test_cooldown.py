@@ -15,8 +15,8 @@ from dra_builders.values import (
 )
 from dra_scheduling.allocation.allocation_outcomes import Allocated
 from dra_scheduling.allocation.allocator import fulfil
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices import NodePlace, PoolIndex
 from dra_scheduling.devices.ledger import Ledger, Source

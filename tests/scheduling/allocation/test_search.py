@@ -4,9 +4,9 @@ from collections.abc import Iterable
 
 import pytest
 
-from dra_scheduling.allocation.constraints import AdminOrNormal, MatchAttribute, equivalent
-from dra_scheduling.allocation.search import Demand, Found, NotFound, search
-from dra_scheduling.allocation.shortage_proofs import Shortage, shortage
+from dra_scheduling.allocation.solver.backtracking import Demand, Found, NotFound, search
+from dra_scheduling.allocation.solver.constraints import AdminOrNormal, MatchAttribute, equivalent
+from dra_scheduling.allocation.solver.shortage_proofs import Shortage, shortage
 
 
 def mask(*numbers: int) -> int:

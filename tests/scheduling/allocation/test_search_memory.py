@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 import pytest
 
-from dra_scheduling.allocation.constraints import Constraint, DistinctAttribute, MatchAttribute
-from dra_scheduling.allocation.search import STEPS_BEFORE_MEMORY, Demand, Found, search
+from dra_scheduling.allocation.solver.backtracking import STEPS_BEFORE_MEMORY, Demand, Found, search
+from dra_scheduling.allocation.solver.constraints import Constraint, DistinctAttribute, MatchAttribute
 
 Wanted = tuple[int, int, tuple[int, ...]]
 """Candidates as bits, how many, and the rules."""

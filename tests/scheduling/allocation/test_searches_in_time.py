@@ -18,11 +18,11 @@ from dra_builders.values import (
 )
 from dra_scheduling.allocation.allocation_outcomes import Chosen, Exhausted, Impossible
 from dra_scheduling.allocation.allocator import survey
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.allocation.prioritized_list import choose
-from dra_scheduling.allocation.search import STEPS_PER_READING
-from dra_scheduling.allocation.search_space import SearchSpace
+from dra_scheduling.allocation.solver.backtracking import STEPS_PER_READING
+from dra_scheduling.allocation.solver.search_space import SearchSpace
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import by_clock, schedule
 from dra_scheduling.devices import NodePlace, PoolIndex

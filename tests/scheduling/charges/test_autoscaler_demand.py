@@ -5,7 +5,7 @@ import pytest
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
+from dra_scheduling.cycle.nodes.autoscaler_demand import COUNTED_SECONDS, AutoscalerDemand, queue_reason
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Refused
 

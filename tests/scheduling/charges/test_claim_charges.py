@@ -10,7 +10,7 @@ from dra_builders.shorthand import Json, merged
 from dra_cases.gpu_clusters import cluster_of, cluster_with, gpus, objects
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
-from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, key_of, read

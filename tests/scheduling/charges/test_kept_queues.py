@@ -7,8 +7,8 @@ from dra_builders.values import node
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.kept_queue import KEPT_QUEUE, with_kept_queue
-from dra_scheduling.model.queues import Queue
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.metadata.kept_queue import KEPT_QUEUE, with_kept_queue
 from dra_scheduling.wire import read
 
 QUEUES = [Queue(ObjectMeta(name=name)) for name in ("a", "b", "default-queue")]

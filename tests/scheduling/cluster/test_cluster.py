@@ -16,7 +16,6 @@ from dra_builders.values import (
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request, schedule
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import (
     AllocationResult,
     DeviceAllocationResult,
@@ -24,6 +23,7 @@ from dra_scheduling.model.claims import (
     ResourceClaim,
     ResourceClaimStatus,
 )
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Node, Pod, PodStatus
 from dra_scheduling.state.assignments import Assignment, Unschedulable

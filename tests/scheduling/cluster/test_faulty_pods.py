@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cases.faulty_worlds import FATAL, XID, rule_for, with_health, with_taints
 from dra_cases.gpu_clusters import objects_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.fault_reports import fault_condition
+from dra_scheduling.cycle.status.fault_messages import fault_condition
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice

@@ -6,7 +6,7 @@ from dra_cases.gpu_clusters import cluster_of, cluster_with, gpus, objects_of
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.gangs.lost_places import left_place
 from dra_scheduling.model.claims import ResourceClaim
-from dra_scheduling.model.holds import COOLDOWN, Hold, HoldSet
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read, write

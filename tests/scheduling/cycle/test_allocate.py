@@ -5,7 +5,7 @@ from dra_scheduling.cycle.allocate import bind_request, schedule
 from dra_scheduling.inventory import Nominee
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, nominees_text
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, CycleResult, OutOfBudget, Unschedulable, Waiting
 

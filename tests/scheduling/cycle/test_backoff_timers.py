@@ -5,8 +5,8 @@ from msgspec.structs import replace
 from dra_operating.planning import World, names, pods_of, said
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.state.assignments import Unschedulable
 
 MINUTE = 60.0

@@ -3,7 +3,7 @@
 import pytest
 
 from dra_builders.values import container, pod
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings

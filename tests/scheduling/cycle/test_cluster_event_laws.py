@@ -26,7 +26,7 @@ from dra_builders.values import (
 )
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.queue import SchedulingQueue
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION, ResourceClaim
 from dra_scheduling.model.ids import DeviceID

@@ -19,8 +19,8 @@ from dra_builders.values import (
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request, schedule
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus, ResourceClaimAllocation
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus, ResourceClaimAllocation
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment

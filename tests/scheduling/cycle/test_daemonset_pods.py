@@ -2,19 +2,19 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.values import container, node, pod
+from dra_cli.emulation.workload_controllers import pinned
 from dra_operating.planning import POOL_LABEL, World, names, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.fit.host import Host
-from dra_scheduling.fit.node_affinity import NodeAffinityRule
+from dra_scheduling.fit.plugins.node_affinity import NodeAffinityRule
 from dra_scheduling.fit.rules import RULES
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.node_selectors import NodeSelector, Taint
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Unschedulable
-from dra_simulator.replicas import pinned
 
 OWNER = OwnerReference(api_version="apps/v1", kind="DaemonSet", name="agent", uid="agent", controller=True)
 GPU = {"example.com/gpu": "1"}

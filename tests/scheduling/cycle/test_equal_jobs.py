@@ -6,12 +6,12 @@ from msgspec.structs import replace
 from dra_builders.shorthand import Json
 from dra_cases.backlogs import Backlog, RandomBacklog
 from dra_cases.gpu_clusters import objects
-from dra_scheduling.cycle.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
-from dra_scheduling.cycle.queue import SAFETY_NET
+from dra_scheduling.cycle.attempts.equal_jobs import EAGER_TRIES, LONGEST_SILENCE
+from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
+from dra_scheduling.cycle.pending.waiting_sets import MOST_SETS
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.cycle.waiting_sets import MOST_SETS
-from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import PodResourceClaim
 
 NO_RESERVATIONS = SchedulerSettings(reservation_seconds=-1)

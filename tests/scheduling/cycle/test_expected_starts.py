@@ -14,16 +14,16 @@ from dra_cases.backlogs import Backlog
 from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.gpu_clusters import objects_of as gpu_objects
+from dra_cli.simulation.job_replay.player import JobReplay, play
+from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged
-from dra_scheduling.cycle.line_places import is_outdated, line_places
-from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.status.queue_positions import is_outdated, line_places
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.model.podgroups import LinePlace
-from dra_simulator.job_replay.player import JobReplay, play
-from dra_simulator.job_tables.rows import JobRow
+from dra_scheduling.model.crds.podgroups import LinePlace
 
 CASES = load_yaml(Path(__file__).with_name("expected_starts.yaml").read_text())
 

@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from dra_builders.values import node, pod
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.cycle.queue import LONGEST_BACKOFF
+from dra_scheduling.cycle.pending.scheduling_queue import LONGEST_BACKOFF
 from dra_scheduling.instancetypes import ZONE_LABEL
-from dra_scheduling.model.bindrequests import FAILED, BindRequestStatus, VolumeBinding
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequestStatus, VolumeBinding
 from dra_scheduling.state.assignments import Assignment
 
 DATA = (VolumeBinding(claim_name="data"),)

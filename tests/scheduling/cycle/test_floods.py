@@ -7,7 +7,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.flood_pacing import BATCH, CROWD, DEAR_TURNS, SMALL_BATCH
+from dra_scheduling.cycle.pending.tenant_rate_limit import BATCH, CROWD, DEAR_TURNS, SMALL_BATCH
 from dra_scheduling.model.pods import Pod
 
 PODS = CROWD + 20

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod, PodCondition

@@ -14,12 +14,12 @@ from dra_cases.queue_tables import queue
 from dra_cases.sampling import sample_size
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.events import BindRequestWrite, ObjectChanged, WriteResult
-from dra_scheduling.cycle.queue import PROMPT_TRIES
+from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
+from dra_scheduling.model.crds.queues import QueueStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.queues import QueueStatus
 from dra_scheduling.queues.queue_status import figures_of, queue_status
 from dra_scheduling.wire import KubernetesObject, read, write
 

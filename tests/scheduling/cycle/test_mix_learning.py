@@ -15,11 +15,11 @@ from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_mix import MOST_EXPRESSIONS, MOST_SELECTIONS, mix_of
 from dra_scheduling.cluster.pod_refusals import present_class
-from dra_scheduling.cycle.record import InvalidRecordingError, header_line, read_header
+from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, header_line, read_header
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
-from dra_scheduling.fit.ranking import Fit
+from dra_scheduling.fit.ranking.node_ranking import Fit
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 from kube_cel import compile_selector

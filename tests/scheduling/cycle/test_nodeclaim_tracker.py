@@ -8,7 +8,7 @@ from dra_operating.planning import World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.events import LeadershipChanged
 from dra_scheduling.inventory.nominations import NOMINATED_PODS, nominees_of, nominees_text
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 
 EARLIER, LATER = "2026-01-01T00:00:00Z", "2026-01-01T00:00:20Z"
 

@@ -6,7 +6,7 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
 from dra_cases.storage_worlds import pod_of
 from dra_operating.planning import World, pods_of
-from dra_scheduling.cycle.provision import TIED_SECONDS
+from dra_scheduling.cycle.nodes.provisioner import TIED_SECONDS
 from dra_scheduling.wire import read
 
 SUPPLY: Json = {"pools": {"default": {}}, "types": {"t": {}}}

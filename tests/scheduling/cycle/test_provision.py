@@ -9,10 +9,10 @@ from dra_operating.planning import World, names, pods_of, said
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import LeadershipChanged, WriteResult
-from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.cycle.provision import PLAN_LIMIT_SECONDS, REMEMBERED_SECONDS
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
+from dra_scheduling.cycle.nodes.provisioner import PLAN_LIMIT_SECONDS, REMEMBERED_SECONDS
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Nominated, Unschedulable
 

@@ -7,13 +7,13 @@ from dra_builders.values import node, quantities
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, NodeClaimWrite, ObjectChanged, WriteResult
-from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.pods import NodeCondition, NodeStatus
 from dra_scheduling.state.assignments import Assignment
 

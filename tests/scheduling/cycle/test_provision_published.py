@@ -14,7 +14,7 @@ from dra_builders.values import (
 )
 from dra_operating.planning import World, pods_of, said
 from dra_operating.supply import instance_type, node_pool
-from dra_scheduling.cycle.provision import REPLAN_SECONDS
+from dra_scheduling.cycle.nodes.provisioner import REPLAN_SECONDS
 from dra_scheduling.model.ids import DeviceID
 
 HELD = allocated(claim("held", request()), DeviceID(GPU_DRIVER, "net", "gpu-0"))

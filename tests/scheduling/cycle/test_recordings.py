@@ -12,8 +12,8 @@ from dra_operating.recording import Chance, RecordedWorld
 from dra_operating.supply import cpu_pod
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.cycle.events import DecideDuration, ObjectChanged
-from dra_scheduling.cycle.record import InvalidRecordingError, decisions_in_bytes
-from dra_scheduling.cycle.replay import replay, with_decisions_of_now
+from dra_scheduling.cycle.recording.file_format import InvalidRecordingError, decisions_in_bytes
+from dra_scheduling.cycle.recording.replay import replay, with_decisions_of_now
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import read
 

@@ -8,17 +8,17 @@ from dra_builders.shorthand import merged
 from dra_builders.worlds import claim_template
 from dra_cases.gpu_clusters import gpu_resource, objects, objects_of
 from dra_cases.restarted_worlds import MEMBER, RESTARTS, RestartedWorld
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
 from dra_scheduling.wire import read
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
 
 SETTINGS = SchedulerSettings(gpu=gpu_resource())
 TEMPLATE = read(merged(claim_template("t", [{"name": "r", "class": "a"}]), {"metadata": {"namespace": "default"}}))

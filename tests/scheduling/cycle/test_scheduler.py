@@ -19,7 +19,7 @@ from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule, DeviceTaintRuleSpec, DeviceTaintSelector
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Pod

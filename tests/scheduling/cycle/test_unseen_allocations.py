@@ -9,8 +9,8 @@ from dra_operating.planning import World, said
 from dra_operating.supply import instance_type, node_pool
 from dra_scheduling.cycle.events import WriteResult
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.hold_book import HoldBook
 

@@ -9,9 +9,9 @@ from dra_builders.values import node
 from dra_operating.planning import POOL_LABEL, World
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.queue import PROMPT_TRIES, SchedulingQueue
+from dra_scheduling.cycle.pending.scheduling_queue import PROMPT_TRIES, SchedulingQueue
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.nodeclaims import NodeClaimStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaimStatus
 from dra_scheduling.model.pods import NodeSpec
 from dra_scheduling.state.assignments import Assignment, Nominated, Unschedulable
 

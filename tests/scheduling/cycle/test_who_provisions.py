@@ -10,12 +10,12 @@ from dra_builders.values import devices, driver_class, resource_slice
 from dra_builders.worlds import manifests
 from dra_loop.loop import Loop
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.left_pods import CHANCE_SECONDS, LONGEST_SECONDS
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.left_to_karpenter import CHANCE_SECONDS, LONGEST_SECONDS
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import OWN_GROUP, NodeClaim
 from dra_scheduling.model.pods import PodCondition
 from dra_scheduling.model.slices import ResourcePool, ResourceSlice
 from dra_scheduling.provisioning.who_provisions import reason_beside_karpenter

@@ -19,8 +19,8 @@ from dra_builders.values import (
 )
 from dra_scheduling.allocation.allocation_outcomes import Allocated
 from dra_scheduling.allocation.allocator import allocate, fulfil, survey
-from dra_scheduling.allocation.claim_query import ClaimQuery
-from dra_scheduling.allocation.claim_requests import ParsedClaim, parse_claim
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.allocation.claims.requests import ParsedClaim, parse_claim
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.devices import NodePlace, PoolIndex

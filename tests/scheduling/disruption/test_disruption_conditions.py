@@ -9,9 +9,9 @@ from dra_scheduling.disruption import DecisionRecord, Drift, Prospect, beside, l
 from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.nodeclaims import ChangeStatus, Delete, Step, Wait
 from dra_scheduling.nodeclaims.conditions_and_steps import Notice
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from dra_cases import fleet as fleets
 from dra_cases.fleet import DRIVER, NOW, Fleet
-from dra_scheduling.cycle.vanished_slices import VanishedSlices
+from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
 from dra_scheduling.disruption import (
     AbandonDecision,
     Close,
@@ -27,8 +27,8 @@ from dra_scheduling.disruption import (
 from dra_scheduling.disruption.decision_annotations import RETRY_AFTER, annotated
 from dra_scheduling.inventory.replacements import DISRUPTION
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT
 from dra_scheduling.provisioning import plan

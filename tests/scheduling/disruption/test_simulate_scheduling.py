@@ -2,8 +2,8 @@ import pytest
 
 from dra_cases.fleet import DRIVER, NIC, Fleet, Json, claim, network_devices, share_of, shared_device
 from dra_scheduling.disruption import WhatIf, simulate_without
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
 
 GPU_OF_A = DeviceID(DRIVER, "a", "gpu-0")
 

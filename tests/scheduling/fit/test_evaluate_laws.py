@@ -21,7 +21,7 @@ from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking import Fit
+from dra_scheduling.fit.ranking.node_ranking import Fit
 from dra_scheduling.model.claims import DeviceRequest, DeviceSubRequest
 from dra_scheduling.model.node_selectors import (
     NodeSelectorRequirement,

@@ -14,11 +14,11 @@ from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints, decide_pod
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
-from dra_scheduling.fit.device_waste import SoughtDevices, UsualNeed
 from dra_scheduling.fit.evaluate import Evaluator
-from dra_scheduling.fit.kind_ranking import judge_by_kinds
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
-from dra_scheduling.fit.score_profiles import PACK, Tiers, profile_named
+from dra_scheduling.fit.ranking.signature_ranking import judge_by_kinds
+from dra_scheduling.fit.scoring.device_waste import SoughtDevices, UsualNeed
+from dra_scheduling.fit.scoring.profiles import PACK, Tiers, profile_named
 from dra_scheduling.jobs.gang_nodes import NodeHold
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.claims import ResourceClaim

@@ -21,8 +21,8 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import bind_request, schedule
 from dra_scheduling.devices.node_allocatable_resources import ClaimUse, is_mapped, taken_of_node
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import DeviceRequestAllocationResult
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Container, ContainerResourceClaim, Pod, ResourceRequirements
 from dra_scheduling.model.slices import (

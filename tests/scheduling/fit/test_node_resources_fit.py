@@ -1,13 +1,13 @@
 import pytest
 
 from dra_builders.values import node, pod
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, one_line
 from dra_scheduling.basics.resources import Resources
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
-from dra_scheduling.fit.node_resources_fit import NodeResourcesFit
+from dra_scheduling.fit.plugins.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.state.node_state import NodeState

@@ -7,10 +7,10 @@ import pytest
 
 from dra_builders import worlds
 from dra_builders.values import claim, container, driver_class, pod, request
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import usable_claims
-from dra_scheduling.cycle.likenesses import kind_of
+from dra_scheduling.cycle.pending.equivalence import kind_of
 from dra_scheduling.fit.pod_class import KEPT_CLASSES, PodClass, PodClassCache
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.rules import EMPTY_VIEW, RULES

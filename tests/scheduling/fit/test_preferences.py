@@ -1,8 +1,8 @@
 import msgspec
 
 from dra_builders.values import labelled, node, pod
-from dra_scheduling.fit.node_affinity import preferred_weight
-from dra_scheduling.fit.taint_toleration import avoided_taints
+from dra_scheduling.fit.plugins.node_affinity import preferred_weight
+from dra_scheduling.fit.plugins.taint_toleration import avoided_taints
 from dra_scheduling.model.node_selectors import NodeSelectorTerm, PreferredSchedulingTerm, Taint, Toleration
 from dra_scheduling.model.pods import Affinity, NodeAffinity, PodSpec
 

@@ -7,7 +7,10 @@ import pytest
 
 from dra_builders.values import container, node, pod
 from dra_cases.turns import NOW, Play
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_cli.reports.explain.node_rows import view_of
+from dra_cli.reports.host_tables import types_of
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.basics.resources import Resources
@@ -18,14 +21,11 @@ from dra_scheduling.fit.host import Host, ResourceHost
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.rule import ResourceRule, Rule, RuleView, Wanted, refused
 from dra_scheduling.fit.rules import RULES
-from dra_scheduling.fit.score_profiles import PROFILES, RuleScore
+from dra_scheduling.fit.scoring.profiles import PROFILES, RuleScore
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement, NodeSelectorTerm
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.planner import plan
 from dra_scheduling.state.assignments import Assignment, Unschedulable
-from dra_simulator.explain.explain_pod import explain_with_supply
-from dra_simulator.explain.node_rows import view_of
-from dra_simulator.launch.host_tables import types_of
 
 TENANT = "example.com/namespace"
 EXPERIMENT = "example.com/experiment"

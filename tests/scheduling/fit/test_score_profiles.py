@@ -12,18 +12,18 @@ from dra_builders.values import container, node, pod
 from dra_cases.catalogue import entries
 from dra_cases.command import dra
 from dra_operator.settings import Settings, SettingsError
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.scoring import SCORED_RULES
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import node_scores
 from dra_scheduling.cluster.pod_refusals import class_of
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.fit.node_affinity import preferred_weight
+from dra_scheduling.fit.plugins.node_affinity import preferred_weight
+from dra_scheduling.fit.plugins.taint_toleration import avoided_taints
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK, PROFILES, Profile, Tiers, Weights
-from dra_scheduling.fit.score_terms import FeasibleNode, balanced_allocation, least_allocated
-from dra_scheduling.fit.taint_toleration import avoided_taints
+from dra_scheduling.fit.scoring.profiles import KUBE_SCHEDULER, PACK, PROFILES, Profile, Tiers, Weights
+from dra_scheduling.fit.scoring.terms import FeasibleNode, balanced_allocation, least_allocated
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import (
     NodeSelectorRequirement,

@@ -9,7 +9,7 @@ from dra_cases.gpu_clusters import cluster_of
 from dra_cases.recount import assert_charges
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.model.bindrequests import GroupClaims
+from dra_scheduling.model.crds.bindrequests import GroupClaims
 from dra_scheduling.state.assignments import Assignment
 
 FABRIC = {"slices": [{"devices": ["d0", "d1"]}]}

@@ -12,12 +12,12 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_loop.loop import Loop
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import Decisions
-from dra_scheduling.cycle.group_reports import group_report
-from dra_scheduling.cycle.queue import SAFETY_NET
+from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.status.group_status import group_report
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
-from dra_scheduling.model.podgroups import PriorityClass
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
+from dra_scheduling.model.crds.podgroups import PriorityClass
 from dra_scheduling.state.assignments import Assignment
 
 PAIR = {"groups": {"g": {"min": 2, "required": "rack"}}, "pods": {"p": members("2x1")}}

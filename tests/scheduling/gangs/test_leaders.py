@@ -12,26 +12,26 @@ from dra_builders.staged_workloads import KINDS, claim_template, claims_of
 from dra_cases.case_files import load_yaml
 from dra_cases.command import as_list, dra
 from dra_cases.web_sites import site_of_objects
+from dra_cli.commands.simulate.json_output import result_of
+from dra_cli.emulation.gang_controllers import add_workload
+from dra_cli.simulation.simulate import simulation_of
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.simulated_provider import Catalogue, Provider
 from dra_scenarios.offline import _observed
 from dra_scenarios.scenario import Scenario, Step, differences
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, ObjectChanged, WriteResult
-from dra_scheduling.cycle.group_reports import group_report, pod_group_status
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
+from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.grouping.pod_grouper import PodGrouper
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.stand_in_pods import is_stand_in
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import read, write
-from dra_simulator.gang_controllers import add_workload
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.launch.simulated_provider import Catalogue, Provider
-from dra_simulator.result import result_of
-from dra_simulator.simulate import simulation_of
 
 CASES = load_yaml(Path(__file__).with_name("leaders.yaml").read_text())
 PRIORITIES = {"priorities": {"usual": 50, "high": 75}}

@@ -7,16 +7,16 @@ import pytest
 
 from dra_builders.shorthand import Json
 from dra_cases.case_files import load_yaml
+from dra_cli.commands.check.group_objects import cluster_of_jobs
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.grouping.gang_shapes import LWS_SIZE, SHAPES, ShapeInput
 from dra_scheduling.jobs.job import MemberGroup
-from dra_scheduling.jobs.owner_kinds import OWNER_KINDS, GroupedBy
-from dra_scheduling.jobs.owner_terms import NO_TERMS
+from dra_scheduling.jobs.owners.job_labels import NO_TERMS
+from dra_scheduling.jobs.owners.owner_kinds import OWNER_KINDS, GroupedBy
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import CustomWorkload
 from dra_scheduling.wire import read_as, write_value
-from dra_simulator.check.group_objects import cluster_of_jobs
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 CASES = load_yaml(Path(__file__).with_name("workloads.yaml").read_text())
 

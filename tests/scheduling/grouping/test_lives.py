@@ -12,13 +12,13 @@ from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.owner_kinds import owner_kind
+from dra_scheduling.jobs.owners.owner_kinds import owner_kind
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.model.metadata.workload_descriptions import DESCRIPTION_ANNOTATION
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.workload_descriptions import DESCRIPTION_ANNOTATION
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read
 

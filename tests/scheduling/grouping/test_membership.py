@@ -12,12 +12,12 @@ from dra_cases.case_files import load_yaml
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey, is_empty_relay
 from dra_scheduling.jobs.job import POD_GROUP, DisruptionMode, Job
-from dra_scheduling.jobs.membership import Grouping
-from dra_scheduling.jobs.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS, watched_owners
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.jobs.owners.owner_kinds import LWS_GROUP, LWS_NAME, OWNER_KINDS, watched_owners
 from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.podgroups import MANAGED_BY, PodGroup, PodGroupSpec, PriorityClass
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import MANAGED_BY, PodGroup, PodGroupSpec, PriorityClass
-from dra_scheduling.model.queues import Queue
 from dra_scheduling.wire import KINDS, InvalidObjectError, KubernetesObject, key_of, read, write_value
 
 CASES = load_yaml(Path(__file__).with_name("owners.yaml").read_text())

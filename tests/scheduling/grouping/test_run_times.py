@@ -6,23 +6,23 @@ import pytest
 from msgspec.structs import replace
 
 from dra_builders.shorthand import Json, merged
+from dra_cli.commands.check.group_objects import cluster_of_jobs
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.run_times import end_of, outlives_estimate_at, work_since
-from dra_scheduling.jobs.time_terms import (
+from dra_scheduling.jobs.run_time_annotations import (
     CHECKPOINT_ANNOTATION,
     KAI_RUN_TIME_ANNOTATION,
     RUN_TIME_ANNOTATION,
     time_problems,
     time_terms,
 )
-from dra_scheduling.model.podgroups import PodGroup
+from dra_scheduling.jobs.run_times import end_of, outlives_estimate_at, work_since
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read_as
-from dra_simulator.check.group_objects import cluster_of_jobs
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 HOUR = 3600
 START = seconds_of("2026-03-01T10:00:00Z")

@@ -12,9 +12,9 @@ from dra_cases.victim_worlds import NOW, VictimWorld
 from dra_loop.loop import Loop
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.group_reports import group_report, pod_group_status
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionMode, EvictionSettings

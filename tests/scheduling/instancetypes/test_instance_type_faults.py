@@ -5,7 +5,7 @@ import pytest
 
 from dra_cases.case_files import load_yaml
 from dra_scheduling.instancetypes import Expanded, InstanceTypeFault, expand
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.wire import read_as
 
 CASES = load_yaml((Path(__file__).parent / "faulty.yaml").read_text())

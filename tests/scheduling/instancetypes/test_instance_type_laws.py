@@ -4,7 +4,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.slices import ResourceSliceSpec
 from dra_scheduling.wire import read_as
 

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.wire import read_as
 
 PAGE = (Path(__file__).parents[3] / "docs/nodes/instancetypes.md").read_text()

@@ -19,8 +19,8 @@ from dra_scheduling.instancetypes import (
 )
 from dra_scheduling.model.claims import DeviceRequest
 from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.instancetypes import InstanceType, InstanceTypeStatus
 from dra_scheduling.model.ids import DeviceID
-from dra_scheduling.model.instancetypes import InstanceType, InstanceTypeStatus
 from dra_scheduling.template_devices import Allotment, DeviceHost, PodClaims, Published, Scope, TemplateAllocator
 from dra_scheduling.wire import read_as
 

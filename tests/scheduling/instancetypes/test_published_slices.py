@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from dra_cases.case_files import load_yaml
 from dra_scheduling.devices import PoolIndex
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.model.instancetypes import InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.slices import DeviceAttribute, ResourceSlice
 from dra_scheduling.wire import read_as
 

@@ -12,11 +12,11 @@ from dra_scheduling.instancetypes import namesake_fault
 from dra_scheduling.inventory import Inventory, MachineTable, Nominee, nominees_of, requested_drivers
 from dra_scheduling.inventory.nominations import NOMINATED_PODS
 from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.crds.instancetypes import InstanceType, InstanceTypeStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.daemonsets import DaemonSet
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType, InstanceTypeStatus
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.template_devices import Scope
 from dra_scheduling.wire import read, read_as

@@ -5,8 +5,8 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
-from dra_scheduling.model.instancetypes import Failure, InstanceType, InstanceTypeStatus
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims.launch_failures import failed, is_counted, succeeded
 from dra_scheduling.wire import read_as
 

@@ -8,11 +8,11 @@ from dra_operating.supply import cpu_pod, node_pool
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.instancetypes import ZONE_LABEL, expand
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import Failure, InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.nodeclaims import ChangeStatus, ChangeType, Delete, NodeClaimSituation, NodeSlices, Wait, next_step
+from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.nodeclaims.launch_failures import succeeded
-from dra_scheduling.nodeclaims.launching import chosen
 from dra_scheduling.wire import read_as
 
 ANSWER = "QuotaExceeded: only 0 GPUs are left"

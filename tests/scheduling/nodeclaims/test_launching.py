@@ -1,7 +1,7 @@
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.launching import chosen
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.wire import read_as
 
 RACK = "example.com/rack"

@@ -11,9 +11,8 @@ from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.inventory.nominations import REQUESTED_DRIVERS
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import Failure, InstanceDevices, InstanceType
-from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import (
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceDevices, InstanceType
+from dra_scheduling.model.crds.nodeclaims import (
     NodeClaim,
     NodeClaimResources,
     NodeClaimSpec,
@@ -21,6 +20,7 @@ from dra_scheduling.model.nodeclaims import (
     NodeClassRef,
     NodeRequirement,
 )
+from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.pods import Node, NodeCondition, NodeStatus
 from dra_scheduling.model.slices import Device
 from dra_scheduling.nodeclaims import (

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 from dra_builders.values import node, pod
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
 from dra_scheduling.model.node_selectors import Taint, Toleration
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, Evict, Release, Step, Wait, termination_step
 from dra_scheduling.nodeclaims.conditions_and_steps import DISRUPTED_TAINT, TERMINATION

@@ -8,9 +8,9 @@ from dra_builders.worlds import NODE_CLASS, SOON, manifests, standard_classes
 from dra_cases.turns import Play, told
 from dra_operating.planning import World
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.wire import read
 
 HASH = {"karpenter.sh/nodepool-hash": "123", "karpenter.sh/nodepool-hash-version": "v3"}

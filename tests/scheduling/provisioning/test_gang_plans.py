@@ -10,17 +10,17 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import SHORT, standard_classes
 from dra_cases.gpu_clusters import gpu_resource
 from dra_cases.turns import NOW, Play
+from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_loop.loop import Loop
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of, time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.wire import KubernetesObject, read
-from dra_simulator.explain.explain_pod import explain_with_supply
 
 BASE, LISTED = yaml.safe_load_all(Path(__file__).with_name("gangs").joinpath("plans.yaml").read_text())
 CASES = {case["name"]: case for case in LISTED}

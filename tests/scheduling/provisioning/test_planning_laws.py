@@ -11,7 +11,7 @@ from dra_cases.planoracle import PLUGGED, can_be_served, flaws, zones_of
 from dra_cases.sampling import sample_size
 from dra_cases.turns import Play, Turn, told
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 
 ZONES = ("z1", "z2")
 TAINT = "gpu:NoSchedule"

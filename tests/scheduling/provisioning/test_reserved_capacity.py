@@ -5,15 +5,15 @@ from typing import Any
 import pytest
 
 from dra_cases.turns import NOW, Play
+from dra_cli.reports.explain.explain_pod import explain_with_supply
 from dra_scheduling.disruption.simulate_scheduling import simulate_without
 from dra_scheduling.instancetypes import Expanded, expand
-from dra_scheduling.inventory.reservations import machines_in_use
+from dra_scheduling.inventory.capacity_reservations import machines_in_use
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.launching import chosen
+from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.wire import read_as
-from dra_simulator.explain.explain_pod import explain_with_supply
 
 RESERVED = {"zone": "z1", "kind": "reserved", "price": 0}
 ON_DEMAND = {"zone": "z1", "kind": "on-demand", "price": 4}

@@ -6,7 +6,7 @@ from dra_cases.case_files import load_yaml
 from dra_cases.gpu_clusters import cluster_of
 from dra_cases.queue_tables import queue, tree_of
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.model.queues import Queue
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.queues.queue_warnings import queue_warnings
 from dra_scheduling.wire import read
 

@@ -7,9 +7,9 @@ import pytest
 from dra_cases.gpu_clusters import cluster_of, objects
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.device_usage import DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
 from dra_scheduling.model.slices import ResourceSlice
-from dra_scheduling.queues.device_time import MOST_RECORD_BYTES, OTHERS, DeviceTimeMeter
+from dra_scheduling.queues.device_hours import MOST_RECORD_BYTES, OTHERS, DeviceTimeMeter
 from dra_scheduling.wire import key_of, write
 
 ONE = 10**9

@@ -10,7 +10,7 @@ import pytest
 
 from dra_cases.queue_tables import GivenCharges, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.queues import QueueResource, QueueResources, QueueUsage, QueueUsageSpec, QueueUsageStatus
+from dra_scheduling.model.crds.queues import QueueResource, QueueResources, QueueUsage, QueueUsageSpec, QueueUsageStatus
 from dra_scheduling.queues.fair_shares import FairShares
 from kube_cel.quantity import NANO_PER_UNIT
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from dra_cases.queue_tables import nano, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, Queue, QueueStatus
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, DeviceQuota, Queue, QueueStatus
 from dra_scheduling.queues.queue_status import figures_of, queue_status
 
 FPGA = DeviceQuota("fpga", ("fpga",), quota=2)

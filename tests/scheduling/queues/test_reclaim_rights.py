@@ -3,7 +3,7 @@
 import pytest
 
 from dra_cases.queue_tables import Units, nano, queue, table_of, tree_of
-from dra_scheduling.model.queues import QueueResource, QueueResources
+from dra_scheduling.model.crds.queues import QueueResource, QueueResources
 from dra_scheduling.queues.fair_shares import ShareTable
 from dra_scheduling.queues.queue_order import in_victim_order
 from dra_scheduling.queues.reclaim_rights import Reclaimer, ReclaimRights, VictimCharge

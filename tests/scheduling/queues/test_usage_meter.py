@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from dra_cases.queue_tables import nano, queue, table_of, tree_of
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.queues import QueueUsage, QueueUsageSpec
-from dra_scheduling.queues.usage_meter import UsageMeter
+from dra_scheduling.model.crds.queues import QueueUsage, QueueUsageSpec
+from dra_scheduling.queues.usage_decay import UsageMeter
 from dra_scheduling.wire import write
 
 HOUR = 3600

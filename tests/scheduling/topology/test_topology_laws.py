@@ -12,7 +12,7 @@ from dra_cases.shorthand_cluster import ShorthandCluster
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster.plugin_results import node_scores
 from dra_scheduling.cluster.statement import EvictedAs, Statement
-from dra_scheduling.fit.score_profiles import KUBE_SCHEDULER, PACK
+from dra_scheduling.fit.scoring.profiles import KUBE_SCHEDULER, PACK
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.state.assignments import Assignment

@@ -6,13 +6,13 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import gpu_resource, objects_of
 from dra_cases.victim_worlds import VictimWorld
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
 
 NO_BRAKE = SchedulerSettings(eviction=EvictionSettings(brake=False))
 NEVER_STALE = replace(NO_BRAKE, staleness_seconds=-1)

@@ -7,10 +7,10 @@ from dra_builders.gpu_worlds import NOW
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.model.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.victims.actions import find_victims
-from dra_scheduling.victims.last_check import ForJob, Stranded, eviction_refusal
+from dra_scheduling.victims.final_check import ForJob, Stranded, eviction_refusal
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of
 from dra_scheduling.victims.settings import DEFAULT_EVICTION

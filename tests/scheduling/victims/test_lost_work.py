@@ -10,7 +10,7 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.jobs.time_terms import CHECKPOINT_ANNOTATION, RUN_TIME_ANNOTATION
+from dra_scheduling.jobs.run_time_annotations import CHECKPOINT_ANNOTATION, RUN_TIME_ANNOTATION
 from dra_scheduling.victims.actions import find_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import preemptor_of

@@ -8,7 +8,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.vain_evictions import SHORT_RUN_SECONDS
+from dra_scheduling.cycle.evictions.wasted_evictions import SHORT_RUN_SECONDS
 
 WORLDS = int(os.environ.get("DRA_LOOP_WORLDS", "25"))
 

@@ -13,8 +13,8 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.recount import assert_charges
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.occupants import Occupant, Occupants
 from dra_scheduling.wire import KubernetesObject

@@ -5,7 +5,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle import search_pauses
+from dra_scheduling.cycle.evictions import search_pauses
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.settings import EvictionSettings

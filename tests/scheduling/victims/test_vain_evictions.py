@@ -5,7 +5,7 @@ import pytest
 from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.cycle.events import LeadershipChanged
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Pod
 
 LOW = {"runs": "a", "gpus": 1}

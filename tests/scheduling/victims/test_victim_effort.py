@@ -10,10 +10,10 @@ from dra_cases.gpu_clusters import objects_of
 from dra_cases.victim_fleets import full, impossible_gang, scattered, single_jobs, with_gangs
 from dra_cases.victim_worlds import VictimWorld
 from dra_scheduling.allocation.deadline import IsLate, never
-from dra_scheduling.cycle import job_turns
 from dra_scheduling.cycle.allocate import schedule
+from dra_scheduling.cycle.attempts import job_attempts as job_turns
 from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.state.assignments import Unschedulable
 from dra_scheduling.victims import actions

@@ -10,7 +10,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.disruption import simulate_without
-from dra_scheduling.model.bindrequests import FAILED, BindRequestStatus, VolumeBinding
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequestStatus, VolumeBinding
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 

@@ -5,15 +5,15 @@ import pytest
 from dra_bench.busy_cluster import busy_cluster
 from dra_cases import cases
 from dra_cases.web_sites import site_of_files, site_of_objects
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.reports.explain.explain_pod import class_of
+from dra_cli.reports.explain.node_rows import folded, node_groups, view_of
+from dra_cli.reports.explain.shared_cache import KeptFindings
+from dra_cli.simulation.simulate import cluster_of
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.wire import read
-from dra_simulator.complete import complete
-from dra_simulator.explain.explain_pod import class_of
-from dra_simulator.explain.kept_findings import KeptFindings
-from dra_simulator.explain.node_rows import folded, node_groups, view_of
-from dra_simulator.load import Loaded, Manifest
-from dra_simulator.simulate import cluster_of
 
 
 def of_cases():

@@ -17,14 +17,14 @@ from dra_builders.values import (
     request,
     resource_slice,
 )
+from dra_cli.commands.explain.text_output import explanation_blocks
+from dra_cli.reports.explain.explain_pod import Explanation, explain
+from dra_cli.terminal.output import Table
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.node_selectors import Taint
 from dra_scheduling.model.slices import Device
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.explain.explain_pod import Explanation, explain
-from dra_simulator.explain.explain_text import explanation_blocks
-from dra_simulator.output import Table
 
 GPU = "gpu.example.com"
 NEW = f'device.attributes["{GPU}"].new'

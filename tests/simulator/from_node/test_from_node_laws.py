@@ -6,14 +6,14 @@ from hypothesis import strategies as st
 
 from dra_builders.running_nodes import GPUS, NICS, ROOT, running_node
 from dra_cases.command import as_list, dra
+from dra_cli.commands.instancetype.derived_type import TypeWishes, derived_type
+from dra_cli.commands.instancetype.folded_devices import folded_devices
+from dra_cli.commands.instancetype.running_machines import DriverItem, RunningMachine
 from dra_operating.supply import node_pool
 from dra_scheduling.instancetypes.device_groups import pools_of
 from dra_scheduling.model.slices import Counter, Device, DeviceAttribute, DeviceCounterConsumption, ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
 from dra_scheduling.wire import read, write
-from dra_simulator.from_node.derived_type import TypeWishes, derived_type
-from dra_simulator.from_node.folded_devices import folded_devices
-from dra_simulator.from_node.running_machines import DriverItem, RunningMachine
 from kube_cel.quantity import Quantity
 
 names = st.sampled_from(["g-0", "g-1", "g-2", "g-0-m0", "g-0-m1", "g-1-m0", "g-1-m1", "c000", "c001", "c010", "c011"])

@@ -7,13 +7,13 @@ from msgspec.structs import replace
 
 from dra_cases.command import as_list, dra
 from dra_cases.replays import HOUR, gpu_class, gpu_node, machine, node_pool, nodes, objects_of, runs, table, team
+from dra_cli.simulation.job_replay.gpu_failures import TAINT_KEY
+from dra_cli.simulation.job_replay.player import JobReplay, play
+from dra_cli.simulation.job_replay.replay_options import ReplayOptions
+from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_simulator.job_replay.gpu_failures import TAINT_KEY
-from dra_simulator.job_replay.player import JobReplay, play
-from dra_simulator.job_replay.replay_options import ReplayOptions
-from dra_simulator.job_tables.rows import JobRow
 
 DAY, GRACE, HANG, STALE = 24 * HOUR, 30, 600, 60
 ONCE = ("--failure-rate", "30", "--failure-seed", "18")

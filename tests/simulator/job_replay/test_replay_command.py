@@ -9,11 +9,11 @@ import pytest
 
 from dra_cases.command import as_list, dra
 from dra_cases.replays import gpu_class, gpu_node, machine, nodes, runs, table, team
-from dra_simulator.complete import complete
-from dra_simulator.job_replay.player import play
-from dra_simulator.job_replay.progress_bar import progress_bar
-from dra_simulator.job_tables.rows import JobRow
-from dra_simulator.load import load
+from dra_cli.commands.simulate.progress_bar import progress_bar
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import load
+from dra_cli.simulation.job_replay.player import play
+from dra_cli.simulation.job_tables.rows import JobRow
 
 JOBS = table("a,0,3600,8,a", "b,600,3600,8,b", more="queue")
 CLUSTER = nodes(1, team("a", 0), team("b", 8))

@@ -6,9 +6,9 @@ from datetime import UTC, datetime
 
 import pytest
 
-from dra_simulator.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_LINES
-from dra_simulator.job_tables.read_table import read_job_table
-from dra_simulator.problems import UnusableInputError
+from dra_cli.manifests.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_LINES
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.terminal.problems import UnusableInputError
 
 TABLE = "name,submit_s,duration_s,gpus,team\nAndré,10,1265.5,1,speech\nb,20,51348,8,vision\n"
 JOBS = [("André", 10, 1265.5, 1, "speech"), ("b", 20, 51348, 8, "vision")]

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from dra_builders import manifests
 from dra_cases.command import dra
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.simulation.job_tables.rows import JobRow
+from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.basics.times import seconds_of
-from dra_simulator.job_tables.read_table import read_job_table
-from dra_simulator.job_tables.rows import JobRow
-from dra_simulator.problems import UnusableInputError
 
 CLASS = "gpu.nvidia.com"
 SPEC = {

@@ -2,9 +2,9 @@
 
 import pytest
 
-from dra_simulator.job_tables.read_table import read_job_table
-from dra_simulator.job_tables.sheet import SACCT
-from dra_simulator.problems import UnusableInputError
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.simulation.job_tables.sheet import SACCT
+from dra_cli.terminal.problems import UnusableInputError
 
 DAY = "2026-03-14T"
 OUTPUT = f"""\

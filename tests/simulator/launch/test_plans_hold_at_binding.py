@@ -9,16 +9,16 @@ from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests, standard_classes
 from dra_cases.random_demands import SEEDS, ZONES, random_supply, random_world
 from dra_cases.turns import NOW
+from dra_cli.simulation.simulated_cluster import HORIZON_SECONDS, SimulatedCluster
+from dra_cli.simulation.simulated_provider import Arrival, Catalogue, Provider
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, ZONE_LABEL
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeRequirement
-from dra_scheduling.provisioning.in_flight_nodeclaims import in_flight
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeRequirement
+from dra_scheduling.provisioning.hosts.in_flight_nodeclaims import in_flight
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read
-from dra_simulator.launch.simulated_cluster import HORIZON_SECONDS, SimulatedCluster
-from dra_simulator.launch.simulated_provider import Arrival, Catalogue, Provider
 
 
 class RandomProvider(Provider):

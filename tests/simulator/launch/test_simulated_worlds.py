@@ -13,7 +13,7 @@ from dra_builders.worlds import manifests, standard_classes
 from dra_cases.case_files import load_yaml
 from dra_cases.command import dra
 from dra_cases.turns import told
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.wire import read_as
 
 WORLDS = Path(__file__).parents[2] / "scheduling" / "provisioning"

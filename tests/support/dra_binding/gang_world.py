@@ -4,14 +4,14 @@ import asyncio
 
 from msgspec.structs import replace
 
-from dra_binder.barrier import Barriers
 from dra_binder.binder import Binder, Unfinished
-from dra_binder.turns import Turns
+from dra_binder.claim_locks import Turns
+from dra_binder.gang_barrier import Barriers
 from dra_binding.world import LOG, NODE, World, allocation, bind_request, special
 from dra_builders.values import claim, pod, request
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
-from dra_scheduling.model.bindrequests import BindGang, BindRequest, Victim
+from dra_scheduling.model.crds.bindrequests import BindGang, BindRequest, Victim
 from dra_scheduling.model.pods import Pod
 from dra_simulator.testing.faults import Crash
 from dra_simulator.testing.server import InMemoryClock

@@ -6,15 +6,9 @@ import structlog
 from dra_binder.allocations import devices_of
 from dra_binder.binder import Binder, Ending
 from dra_binder.settings import BinderSettings
-from dra_binder.sweep import sweep
+from dra_binder.startup_sweep import sweep
 from dra_builders.values import claim, node, on_node, pod, request, reserved_for, templated_pod
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.bindrequests import (
-    BindRequest,
-    BindRequestSpec,
-    ExtendedResourceClaimAllocation,
-    ResourceClaimAllocation,
-)
 from dra_scheduling.model.claims import (
     CLAIM_FINALIZER,
     EXTENDED_CLAIM_ANNOTATION,
@@ -23,6 +17,12 @@ from dra_scheduling.model.claims import (
     DeviceRequestAllocationResult,
     ResourceClaim,
     ResourceClaimStatus,
+)
+from dra_scheduling.model.crds.bindrequests import (
+    BindRequest,
+    BindRequestSpec,
+    ExtendedResourceClaimAllocation,
+    ResourceClaimAllocation,
 )
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import ContainerExtendedResourceRequest, Pod, PodExtendedResourceClaimStatus

@@ -30,7 +30,7 @@ class ServedView:
     def __enter__(self) -> Self:
         self._folder = tempfile.TemporaryDirectory(prefix="dra-ui-")
         self._log = Path(self._folder.name, "output")
-        command = [*guarded(), self._python, "-m", "dra_simulator", "ui", *self._words]
+        command = [*guarded(), self._python, "-m", "dra_cli", "ui", *self._words]
         with self._log.open("wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         try:

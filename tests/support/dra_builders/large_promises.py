@@ -4,7 +4,7 @@ from random import Random
 from uuid import UUID
 
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import PREEMPT, BindPromise, BindRequest, BindRequestSpec, Victim
+from dra_scheduling.model.crds.bindrequests import PREEMPT, BindPromise, BindRequest, BindRequestSpec, Victim
 
 
 def large_promise(victims: int, namespace: str = "default") -> BindRequest:

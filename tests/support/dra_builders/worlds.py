@@ -23,7 +23,7 @@ from dra_builders.shorthand import (
     toleration,
 )
 from dra_builders.storage import STORAGE_MAKERS, pod_volume
-from dra_scheduling.model.instancetypes import NODE_CLASS_LABEL
+from dra_scheduling.model.crds.instancetypes import NODE_CLASS_LABEL
 from dra_scheduling.model.namespaces import ADMIN_ACCESS_LABEL
 from dra_scheduling.wire import write
 

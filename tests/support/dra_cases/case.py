@@ -24,8 +24,8 @@ from pathlib import Path
 
 import msgspec
 
+from dra_cli.manifests.documents import documents
 from dra_scheduling.basics.features import Features
-from dra_simulator.documents import documents
 
 FOLDER = Path(__file__).parents[2] / "cases"
 KIND = "Case"

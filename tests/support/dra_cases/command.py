@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from contextlib import redirect_stderr, redirect_stdout
 from typing import NamedTuple
 
-from dra_simulator.__main__ import main
+from dra_cli.__main__ import main
 
 
 class Ended(NamedTuple):

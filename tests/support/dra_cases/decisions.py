@@ -7,8 +7,8 @@ import msgspec
 
 from dra_cases.case import Expectation, ExpectedAssignment, ExpectedPending, full_name
 from dra_scheduling.basics.reasons import FoldedReason
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey
 from dra_scheduling.model.pods import Pod, claim_key
 from dra_scheduling.wire import KubernetesObject, read_as, write

@@ -8,10 +8,10 @@ from msgspec.structs import replace
 from dra_builders import manifests
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.instancetypes import Expanded, expand
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import DeviceID, ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import Node
 from dra_scheduling.provisioning.nodeclaim_builder import HASH, HASH_VERSION, pool_hash
 from dra_scheduling.wire import read

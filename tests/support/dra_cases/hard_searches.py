@@ -5,7 +5,7 @@ import random
 from dra_builders.gpu_worlds import members, racks
 from dra_builders.shorthand import Json
 from dra_cases.victim_fleets import full, with_gangs
-from dra_scheduling.jobs.time_terms import RUN_TIME_ANNOTATION
+from dra_scheduling.jobs.run_time_annotations import RUN_TIME_ANNOTATION
 
 SIDES = ("left", "right")
 

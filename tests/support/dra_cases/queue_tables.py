@@ -5,7 +5,7 @@ from typing import Any
 
 from dra_scheduling.basics.mappings import plus
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.queues import Queue, QueueResource, QueueResources, QueueSpec, QueueUsage
+from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources, QueueSpec, QueueUsage
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.queues.fair_shares import FairShares, ShareTable
 from dra_scheduling.queues.queue_tree import QueueTree

@@ -11,7 +11,7 @@ from fractions import Fraction
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.devices.ledger import holder_of, special_holder
 from dra_scheduling.model.claims import DeviceRequest, DeviceRequestAllocationResult
-from dra_scheduling.model.podgroups import QUEUE_LABEL
+from dra_scheduling.model.crds.podgroups import QUEUE_LABEL
 from dra_scheduling.model.pods import Pod, claim_keys
 from dra_scheduling.queues.amounts import DeviceResource
 

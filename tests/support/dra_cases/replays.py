@@ -4,9 +4,9 @@ import json
 
 from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.complete import complete
-from dra_simulator.load import Loaded, Manifest
 
 GPU = "gpu.nvidia.com"
 HOUR = 3_600

@@ -2,7 +2,7 @@
 
 from dra_builders.shorthand import Json
 from dra_builders.worlds import manifests
-from dra_scheduling.allocation.pod_claims import ResolvedClaims
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import schedule

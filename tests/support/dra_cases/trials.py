@@ -13,8 +13,8 @@ from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.cycle.allocate import schedule
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.provisioning.planner import Planner, PlanOptions
 from dra_scheduling.state.assignments import Assignment, Outcome, Unschedulable

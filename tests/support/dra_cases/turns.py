@@ -16,8 +16,8 @@ from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
 from dra_scheduling.inventory import nominees_of, requested_drivers
 from dra_scheduling.inventory.nodepool_templates import required
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, provision
 from dra_scheduling.state.assignments import Assignment

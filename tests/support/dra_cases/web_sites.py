@@ -1,8 +1,8 @@
 """The pages of `dra ui` without a server or a browser."""
 
-from dra_simulator.arguments import parser
-from dra_simulator.snapshots import Snapshot, snapshots
-from dra_simulator.ui.web_site import WebSite
+from dra_cli.arguments import parser
+from dra_cli.sources.snapshots import Snapshot, snapshots
+from dra_cli.ui.web_site import WebSite
 
 NOW = "2026-01-01T12:00:00Z"
 

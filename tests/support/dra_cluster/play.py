@@ -14,7 +14,7 @@ from dra_cluster.world import REMOVED_FIRST, World
 from dra_controlplane.client import ApiError, Json
 from dra_controlplane.waiting import wait_until
 from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.model.bindrequests import BindRequest
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.kinds import REGISTRY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment

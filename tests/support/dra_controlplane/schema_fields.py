@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parents[2] / "controlplane"
-TARGET = HERE.parent.parent / "scheduling" / "dra_simulator" / "schema_fields.json"
+TARGET = HERE.parent.parent / "scheduling" / "dra_cli" / "manifests" / "schema_fields.json"
 VERSIONS = ("1.36", "1.37")
 GROUPS = (
     "api__v1",

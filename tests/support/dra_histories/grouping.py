@@ -5,16 +5,16 @@ from types import SimpleNamespace
 
 from msgspec.structs import replace
 
+from dra_cli.manifests.identity import with_uid
+from dra_cli.simulation.simulated_api import SimulatedApi
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.grouping.pod_grouper import WorkloadKey
 from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.wire import read, write
-from dra_simulator.identity import with_uid
-from dra_simulator.launch.simulated_api import SimulatedApi
 
 SETTINGS = Settings()
 

@@ -5,20 +5,20 @@ from math import inf
 
 from msgspec.structs import replace
 
+from dra_cli.simulation.simulated_api import SimulatedApi
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.simulated_evictions import SimulatedEvictions
 from dra_histories.grouping import SimulatedGrouping
 from dra_histories.manifests import FAULT
-from dra_operator.roles.scheduler.group_sampler import GroupSampler
+from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.events import LeadershipChanged
-from dra_scheduling.cycle.group_reports import pod_group_status
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.jobs.membership import Grouping
+from dra_scheduling.cycle.status.group_status import pod_group_status
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_simulator.launch.simulated_api import SimulatedApi
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.launch.simulated_evictions import SimulatedEvictions
 
 # The brake would hide loops of evictions. Older commits have none.
 NO_BRAKE = EvictionSettings(brake=False) if "brake" in EvictionSettings.__struct_fields__ else EvictionSettings()

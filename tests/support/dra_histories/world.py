@@ -8,17 +8,17 @@ from math import inf
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.claim_controller import ClaimMaker
 from dra_histories.checker import events as ev
 from dra_histories.manifests import classes, node_objects
 from dra_histories.stage import Stage
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.model.bindrequests import FAILED, BindRequest
 from dra_scheduling.model.claims import ResourceClaimTemplate
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import Pod, PodCondition
 from dra_scheduling.wire import key_of, read, write
-from dra_simulator.templates import ClaimMaker
 
 START = seconds_of("2026-01-01T00:00:00Z")
 CUSTOM_KINDS = {"JobSet", "LeaderWorkerSet", "RayCluster", "MPIJob"}

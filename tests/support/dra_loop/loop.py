@@ -5,15 +5,15 @@
 
 from collections.abc import Iterable
 
+from dra_cli.simulation.simulated_api import SimulatedApi
 from dra_loop.bare_loop import BareLoop
 from dra_scheduling.cycle.events import NodeClaimWrite, ObjectChanged, WriteResult
-from dra_scheduling.cycle.record import header_line, read_header
+from dra_scheduling.cycle.recording.file_format import header_line, read_header
 from dra_scheduling.cycle.scheduler_state import SchedulerState
-from dra_scheduling.model.holds import HoldSet
+from dra_scheduling.model.crds.holds import HoldSet
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read, write
-from dra_simulator.launch.simulated_api import SimulatedApi
 
 
 class Loop(BareLoop):

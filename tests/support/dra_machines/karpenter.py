@@ -104,7 +104,7 @@ class Karpenter(Way):
 
     def _doctor(self, site: Site, pattern: str) -> None:
         """Runs `dra doctor`, which must say this."""
-        command = [sys.executable, "-m", "dra_simulator", "doctor"]
+        command = [sys.executable, "-m", "dra_cli", "doctor"]
         done = subprocess.run(command, env=os.environ | self._environment, capture_output=True, text=True, check=False)
         assert re.search(pattern, " ".join(done.stdout.split())), f"dra doctor says:\n{done.stdout}{done.stderr}"
 

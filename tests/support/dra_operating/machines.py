@@ -12,8 +12,8 @@ from dra_kube.api import Json
 from dra_operating.loop import running, settle
 from dra_operating.watching import show
 from dra_operator.api.events import EventMessage, Recorder
-from dra_operator.api.leases import Leadership
-from dra_operator.pacing import timestamp
+from dra_operator.api.leader_election import Leadership
+from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.kwok.role import KwokRole
 from dra_operator.runtime import RunningRole
 from dra_operator.settings import Role, Settings

@@ -7,13 +7,13 @@ import msgspec
 from dra_builders.values import GPU_DRIVER, NAMESPACE, allocated, claim, request
 from dra_kube.api import Json
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import (
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import (
     BindRequest,
     BindRequestSpec,
     BindRequestStatus,
     ResourceClaimAllocation,
 )
-from dra_scheduling.model.claims import AllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject, write

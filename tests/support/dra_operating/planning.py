@@ -8,12 +8,12 @@ from dra_loop.ports import CountingReporter
 from dra_operating.supply import cpu_pod
 from dra_scheduling.cycle.decisions import BindGroup, Decisions, NodeClaimOrder, PodCondition
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.cycle.nodeclaim_tracker import ARRIVAL_SECONDS
-from dra_scheduling.cycle.plan_batch import PlanSettings
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import ARRIVAL_SECONDS
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
 from dra_scheduling.cycle.timers import NO_DEADLINES, SearchDeadlines
 from dra_scheduling.inventory import nominees_of
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 
 POOL_LABEL = {"karpenter.sh/nodepool": "general"}

@@ -27,7 +27,7 @@ CODE_OF_A_TREE = ("scheduling", "binder", "operator")
 WORKER = """
 import gc, io, json, sys
 from contextlib import redirect_stderr, redirect_stdout
-from dra_simulator.__main__ import main
+from dra_cli.__main__ import main
 
 def ask(words):
     out, err = io.StringIO(), io.StringIO()

@@ -9,6 +9,9 @@ from dra_builders.shorthand import Json
 from dra_cases.command import as_list, dra
 from dra_cases.invariants import SPARE_NODE, accounts, assert_consistent, quiet_cycles
 from dra_cases.recount import assert_charges
+from dra_cli.commands.simulate.json_output import result_of
+from dra_cli.simulation.simulate import simulation_of
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scenarios.scenario import Observed, Scenario, Step, amounts, devices_of
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cycle.decisions import Decisions
@@ -17,9 +20,6 @@ from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read, write
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.result import result_of
-from dra_simulator.simulate import simulation_of
 
 Order = Callable[[list[Json]], Iterable[Json]]
 

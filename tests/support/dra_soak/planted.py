@@ -7,11 +7,11 @@ from unittest.mock import patch
 
 from msgspec.structs import replace
 
+from dra_binder.outcomes import GiveUp
 from dra_binder.plan import Bound
 from dra_binder.steps import read_pod
-from dra_binder.stops import GiveUp
 from dra_kube.errors import UnclearError
-from dra_operator.roles.scheduler.hold_writer import HoldWriter
+from dra_operator.roles.scheduler.writers.holds import HoldWriter
 
 _WRITE_HOLDS = HoldWriter._replace
 
@@ -82,7 +82,7 @@ PLANTED = {
     ),
     "off-by-one": Plant(
         "a queue may exceed its limit by one GPU",
-        {"dra_scheduling.charges.limits.Ceiling.is_exceeded_by": _exceeds_by_more_than_one},
+        {"dra_scheduling.charges.queue_limits.Ceiling.is_exceeded_by": _exceeds_by_more_than_one},
     ),
     "equal-priority": Plant(
         "a job preempts those of its own priority",
@@ -90,7 +90,10 @@ PLANTED = {
     ),
     "no-barrier": Plant(
         "a member of a gang is bound without waiting for the others",
-        {"dra_binder.barrier.Member.seconds_to_wait": _nothing, "dra_binder.barrier.Member.arrive": lambda _: True},
+        {
+            "dra_binder.gang_barrier.Member.seconds_to_wait": _nothing,
+            "dra_binder.gang_barrier.Member.arrive": lambda _: True,
+        },
     ),
     "no-undo": Plant("a failed bind keeps its claims", {"dra_binder.binder.release": _nothing_later}),
     "no-finalizer": Plant(
@@ -105,7 +108,7 @@ PLANTED = {
         "what was deleted while a watch was broken stays in the cache",
         {
             "dra_operator.watch.intake.Intake.listed": _nothing,
-            "dra_operator.watch.audit.Audit.look_at": _nothing_later,
+            "dra_operator.watch.resync.Audit.look_at": _nothing_later,
         },
     ),
     "late-request": Plant(
@@ -113,11 +116,11 @@ PLANTED = {
     ),
     "late-machine": Plant(
         "a NodeClaim is launched whatever else is stored",
-        {"dra_operator.providers.pool_limits.PoolLimitCheck._exceeded": _nothing},
+        {"dra_operator.providers.nodepool_limits.PoolLimitCheck._exceeded": _nothing},
     ),
     "kept-hold": Plant(
         "the last hold of a node stays stored",
-        {"dra_operator.roles.scheduler.hold_writer.HoldWriter._replace": _never_delete_holds},
+        {"dra_operator.roles.scheduler.writers.holds.HoldWriter._replace": _never_delete_holds},
     ),
     "kept-machine": Plant(
         "the node of a deleted machine stays",

@@ -8,12 +8,12 @@ from msgspec.structs import replace
 from dra_bench import generated_traces
 from dra_bench.report import Table
 from dra_bench.weeks import HOUR, Week, objects_of, week_of
+from dra_cli.simulation.job_replay.gpu_failures import TAINT_KEY
+from dra_cli.simulation.job_replay.player import play
+from dra_cli.simulation.job_replay.replay_options import ReplayOptions
+from dra_cli.simulation.job_replay.replay_result import FailureCosts
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
 from dra_scheduling.victims.settings import EvictionSettings
-from dra_simulator.job_replay.gpu_failures import TAINT_KEY
-from dra_simulator.job_replay.player import play
-from dra_simulator.job_replay.replay_options import ReplayOptions
-from dra_simulator.job_replay.replay_result import FailureCosts
 
 RATE = 3.0
 """Failures in 1,000 GPU days: one in 7.8 hours at 1,024 GPUs."""

@@ -9,7 +9,7 @@ from datetime import UTC, datetime, timedelta
 
 from dra_bench.machine import ROOT
 from dra_bench.packing_trace import WHOLE, Arrivals, TraceNode, TracePod, drawn
-from dra_simulator.job_tables.rows import JobRow
+from dra_cli.simulation.job_tables.rows import JobRow
 
 EXAMPLE = ROOT / "docs/examples/replay-jobs.csv"
 MONDAY = datetime(2026, 3, 2, tzinfo=UTC)

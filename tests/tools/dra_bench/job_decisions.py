@@ -10,13 +10,13 @@ from dra_bench.report import Say, Table, is_chosen
 from dra_builders.gpu_worlds import NOW, gpu_classes, gpu_manifests
 from dra_builders.shorthand import Json
 from dra_cases.victim_fleets import GPUS, full, impossible_gang, scattered, single_jobs, with_gangs
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome
 from dra_scheduling.wire import KubernetesObject, read
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
 
 NODES_A_RACK = 20
 SMALL_JOBS = 20

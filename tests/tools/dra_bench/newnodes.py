@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 import orjson
 
 from dra_bench.world import DEVICES, Json, device
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.provisioning.nodeclaim_builder import CURRENT_HASH_VERSION, HASH, HASH_VERSION, pool_hash
 from dra_scheduling.wire import read_as
 

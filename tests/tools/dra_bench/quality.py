@@ -18,9 +18,9 @@ from dra_bench.reference_policies import POLICIES
 from dra_bench.report import Say, Table
 from dra_bench.start_estimates import Estimates
 from dra_bench.weeks import TRACE, Figures, Week, figures_of, objects_of, rows_of, week_of
+from dra_cli.simulation.job_replay.player import play
+from dra_cli.terminal.problems import UnusableInputError
 from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS
-from dra_simulator.job_replay.player import play
-from dra_simulator.problems import UnusableInputError
 
 MARKS = ("quality-packing", "quality-waits", "quality-queues", "quality-starts", "quality-failures")
 """The places of the tables in the page."""

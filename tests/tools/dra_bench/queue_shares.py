@@ -8,7 +8,7 @@ import msgspec
 from dra_bench.clock import middle, milliseconds, timed
 from dra_bench.report import Say, Table
 from dra_cases.queue_tables import GivenCharges, queue, tree_of
-from dra_scheduling.model.queues import Queue, QueueResource, QueueResources
+from dra_scheduling.model.crds.queues import Queue, QueueResource, QueueResources
 from dra_scheduling.queues.fair_shares import FairShares
 
 QUEUES = 1_000

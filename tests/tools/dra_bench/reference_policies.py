@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 
 import msgspec
 
-from dra_simulator.job_tables.rows import JobRow
+from dra_cli.simulation.job_tables.rows import JobRow
 
 NODE_GPUS = 8
 

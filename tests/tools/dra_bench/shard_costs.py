@@ -30,8 +30,8 @@ from dra_operator.watch.tuning import CHUNK
 from dra_operator.watch.watches import Watches
 from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAME, DEFAULT_SCHEDULER_NAMES
 from dra_scheduling.jobs.shard_scope import ShardScope
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.shards import DEFAULT_SHARD, SHARD_LABEL, Shard
 from dra_scheduling.model.slices import DeviceClass, ResourceSlice

@@ -11,8 +11,8 @@ from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.hard_searches import dominoes, hard_gang, many_new_nodes, timed_line
 from dra_cases.victim_fleets import full, impossible_gang, scattered, with_gangs
-from dra_operator.roles.scheduler.line_sampler import LineSampler
-from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
 from dra_scheduling.model.pods import Pod
 
 NODES = 500

@@ -11,10 +11,10 @@ from msgspec.structs import replace
 
 from dra_bench.report import Table
 from dra_bench.weeks import HOUR, JOBS, TRACE, Week, objects_of, rows_of, week_of
+from dra_cli.simulation.job_replay.player import JobReplay, play
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.line_places import line_places
+from dra_scheduling.cycle.status.queue_positions import line_places
 from dra_scheduling.jobs.job import JobKey
-from dra_simulator.job_replay.player import JobReplay, play
 
 ROWS = (2201, 9401, 3898)
 INTERVAL = 1_800.0

@@ -14,13 +14,13 @@ from dra_bench.reference_policies import NODE_GPUS, POLICIES
 from dra_bench.report import Table
 from dra_bench.world import Json
 from dra_builders import manifests
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.simulation.job_replay.player import play
+from dra_cli.simulation.job_replay.replay_result import ReplayResult
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.simulation.job_tables.rows import JobRow
 from dra_scheduling.wire import KubernetesObject
-from dra_simulator.complete import complete
-from dra_simulator.job_replay.player import play
-from dra_simulator.job_replay.replay_result import ReplayResult
-from dra_simulator.job_tables.read_table import read_job_table
-from dra_simulator.job_tables.rows import JobRow
-from dra_simulator.load import Loaded, Manifest
 
 TRACE = "itp-teams.csv"
 JOBS = 2_000

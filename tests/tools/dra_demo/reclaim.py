@@ -11,7 +11,7 @@ from dra_demo.play import show_when_true
 from dra_demo.program import Operator
 from dra_demo.show import Screen
 from dra_demo.state import State, devices_of, load, node_of
-from dra_scheduling.model.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL
 
 NODES = ("lab-1", "lab-2")
 LAB = {"example.com/room": "lab"}

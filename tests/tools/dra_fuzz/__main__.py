@@ -14,7 +14,7 @@ import atheris
 from dra_fuzz.seeds import ROOT, WORD, seeds, words
 
 NAMES = ("cel", "calls", "quantity", "version", "table")
-INSTRUMENTED = ("kube_cel", "dra_simulator.job_tables", "dra_simulator.file_text")
+INSTRUMENTED = ("kube_cel", "dra_cli.simulation.job_tables", "dra_cli.manifests.file_text")
 SLOW_SECONDS = 3.0
 
 

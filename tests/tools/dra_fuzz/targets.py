@@ -7,9 +7,9 @@ from collections.abc import Callable
 from fractions import Fraction
 from functools import partial
 
+from dra_cli.simulation.job_tables.read_table import read_job_table
+from dra_cli.terminal.problems import UnusableInputError
 from dra_fuzz.typed_calls import Choices
-from dra_simulator.job_tables.read_table import read_job_table
-from dra_simulator.problems import UnusableInputError
 from kube_cel import (
     CelErrorKind,
     CompileError,
@@ -20,8 +20,8 @@ from kube_cel import (
     compile_selector,
 )
 from kube_cel.codegen import assemble
+from kube_cel.cost.estimate import COST_LIMIT
 from kube_cel.emit_base import Mode
-from kube_cel.estimate import COST_LIMIT
 from kube_cel.evaluation import CostBudget, verdict
 from kube_cel.parser import parse
 from kube_cel.quantity import MAX_BINARY_NANO, Quantity

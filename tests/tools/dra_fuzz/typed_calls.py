@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import TypeVar
 
 from kube_cel import types
-from kube_cel.signatures import Signature, signatures
+from kube_cel.functions.signatures import Signature, signatures
 from kube_cel.types import Kind
 
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from dra_tools.programs import program
 PAGE = ROOT / "docs/operate/install.md"
 REGISTRY = "registry.example.com"
 HANG_SECONDS = 200
-DRA = f'dra() {{ "{sys.executable}" -m dra_simulator "$@"; }}\n'
+DRA = f'dra() {{ "{sys.executable}" -m dra_cli "$@"; }}\n'
 
 
 def documented(words: str) -> str:

@@ -3,10 +3,10 @@
 from enum import StrEnum
 from typing import get_args
 
+from dra_cli.commands.install.shard_objects import RESERVED_SHARDS
 from dra_controlplane.client import Json
 from dra_operator.settings import SETTINGS, Role, Setting
 from dra_scheduling.model.shards import SHARD_NAME
-from dra_simulator.install.shard_objects import RESERVED_SHARDS
 
 FIXED = frozenset(
     {

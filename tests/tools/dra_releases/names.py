@@ -15,7 +15,16 @@ import sys
 import warnings
 from pathlib import Path
 
-PACKAGES = ("kube_cel", "dra_access", "dra_scheduling", "dra_simulator", "dra_kube", "dra_binder", "dra_operator")
+PACKAGES = (
+    "kube_cel",
+    "dra_access",
+    "dra_scheduling",
+    "dra_cli",
+    "dra_simulator",
+    "dra_kube",
+    "dra_binder",
+    "dra_operator",
+)
 IMPORTS = re.compile(r"^\s*from ((?:dra_|kube_cel)[\w.]*) import (\([^)]*\)|.*)", re.MULTILINE)
 DOTTED = re.compile(r"`((?:dra_[a-z]+|kube_cel)(?:\.\w+)+)")
 ALSO = (

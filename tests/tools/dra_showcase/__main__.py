@@ -3,11 +3,11 @@
 import gzip
 import json
 
-from dra_scheduling.model.formats import DUMP_VERSION, FORMAT_VERSION
+from dra_cli.manifests.load import DUMPED_AT
+from dra_cli.manifests.shipped_files import WEB_VIEW_EXAMPLE
+from dra_scheduling.model.metadata.format_versions import DUMP_VERSION, FORMAT_VERSION
 from dra_scheduling.wire import write
 from dra_showcase.morning import NOON, Morning
-from dra_simulator.install.shipped_files import WEB_VIEW_EXAMPLE
-from dra_simulator.load import DUMPED_AT
 
 
 def main() -> None:

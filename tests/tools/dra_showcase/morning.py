@@ -6,20 +6,25 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.manifests.identity import with_uid
+from dra_cli.manifests.load import load_text
+from dra_cli.simulation.simulated_cluster import SimulatedCluster
+from dra_cli.simulation.simulated_provider import Catalogue, Provider
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.autoscaler_demand import queue_reason
-from dra_scheduling.cycle.fault_reports import fault_condition
-from dra_scheduling.cycle.group_reports import group_report, pod_group_status
+from dra_scheduling.cycle.nodes.autoscaler_demand import queue_reason
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.status.fault_messages import fault_condition
+from dra_scheduling.cycle.status.group_status import group_report, pod_group_status
 from dra_scheduling.model import pods
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.device_usage import DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.eviction_events import PREEMPTED, EvictionEvent, InvolvedObject, victim_annotations
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.podgroups import PodGroup
 from dra_scheduling.model.pods import INITIALIZED_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices
@@ -27,16 +32,11 @@ from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED
 from dra_scheduling.nodeclaims.initialization import first_unmet, gate_drivers
 from dra_scheduling.provisioning import is_in_flight
 from dra_scheduling.provisioning.who_provisions import UNSCHEDULABLE
-from dra_scheduling.queues.device_time import DeviceTimeMeter
+from dra_scheduling.queues.device_hours import DeviceTimeMeter
 from dra_scheduling.state.assignments import Assignment, Nominated, Waiting
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_showcase.hardware import Json, machines, policies
 from dra_showcase.submissions import SUBMISSIONS, manifests_of
-from dra_simulator.complete import complete
-from dra_simulator.identity import with_uid
-from dra_simulator.launch.simulated_cluster import SimulatedCluster
-from dra_simulator.launch.simulated_provider import Catalogue, Provider
-from dra_simulator.load import load_text
 
 NOON = "2026-05-04T12:00:00Z"
 INSTALLED = "2026-03-02T09:00:00Z"

@@ -8,17 +8,17 @@ from structlog.typing import FilteringBoundLogger
 
 from dra_binder.allocations import consumer_keys
 from dra_binder.binder import Ending, Unfinished
-from dra_binder.sweep import sweep
-from dra_binder.undo import Leftover
+from dra_binder.rollback import Leftover
+from dra_binder.startup_sweep import sweep
 from dra_kube.errors import ApiError
 from dra_operator.concurrency import Slot, Slots
 from dra_operator.logs import log
 from dra_operator.metrics import BIND_SECONDS, BINDING, BINDS
-from dra_operator.pacing import Clock
+from dra_operator.rate_limiting import Clock
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim
 from dra_scheduling.model.pods import Node, Pod

@@ -5,12 +5,12 @@ from collections.abc import Callable, Coroutine
 
 from structlog.typing import FilteringBoundLogger
 
-from dra_binder.barrier import Barriers
 from dra_binder.binder import Binder, Ending
+from dra_binder.claim_locks import Turns
+from dra_binder.gang_barrier import Barriers
 from dra_binder.ports import Ports, WaitCause
+from dra_binder.rollback import Leftover, release_as_asked
 from dra_binder.settings import BinderSettings
-from dra_binder.turns import Turns
-from dra_binder.undo import Leftover, release_as_asked
 from dra_kube.api import Api, RetryingApi
 from dra_kube.errors import ThrottledError
 from dra_kube.retry import Backoff, RetryPolicy
@@ -18,22 +18,22 @@ from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeVolu
 from dra_operator.api.dry_runs import KubeDryRuns
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, evicted, scheduled
 from dra_operator.api.evictions import KubeEvictions
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.concurrency import Slot
 from dra_operator.host import monotonic
 from dra_operator.metrics import EVICTIONS
-from dra_operator.pacing import LevelGate, timestamp
+from dra_operator.rate_limiting import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
-from dra_operator.roles.binder.fences import FencedPods, LeadersApi, OpenBindings
+from dra_operator.roles.binder.late_write_fences import FencedPods, LeadersApi, OpenBindings
 from dra_operator.roles.binder.success_writer import LateSuccesses, SuccessWriter
 from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub, SlotChanges
 from dra_operator.settings import Settings
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.model.bindrequests import BindRequest
-from dra_scheduling.model.claim_releases import releases_of
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.eviction_events import PREEMPTED
 from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.claim_releases import releases_of
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import KubernetesObject
 

@@ -14,7 +14,7 @@ from dra_kube.errors import MissingError
 from dra_operator.concurrency import Slots
 from dra_operator.host import monotonic
 from dra_operator.watch.workqueue import WorkQueue
-from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import ObjectKey
 
 WRITERS = 8

@@ -5,10 +5,10 @@ from collections.abc import Callable, Iterable, Iterator
 from itertools import starmap
 
 from dra_binder.allocations import consumer_keys, devices_of
-from dra_binder.barrier import gang_keys
+from dra_binder.gang_barrier import gang_keys
 from dra_binder.plan import awaited_claims
 from dra_binder.ports import Account, Draw, Presence
-from dra_operator.roles.binder.rivals import Rivals
+from dra_operator.roles.binder.other_schedulers import Rivals
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex, T
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
@@ -17,8 +17,8 @@ from dra_scheduling.devices import INCOMPLETE, NodePlace, PoolIndex, PoolProblem
 from dra_scheduling.devices.consumable_capacity import room
 from dra_scheduling.devices.ledger import held_by
 from dra_scheduling.devices.partitionable_devices import charge_of
-from dra_scheduling.model.bindrequests import BindRequest
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
 from dra_scheduling.model.node_selectors import NodeSelector
 from dra_scheduling.model.persistent_volumes import PersistentVolume, PersistentVolumeClaim

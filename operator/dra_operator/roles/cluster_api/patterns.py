@@ -10,7 +10,7 @@ from dra_kube.api import Json
 from dra_operator.api.cluster_api_kinds import TEMPLATE, ClonedKind
 from dra_operator.providers import LaunchFailedError
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.model.instancetypes import InstanceOffering, InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceOffering, InstanceType
 
 Templates = Mapping[ClonedKind, Mapping[str, Json]]
 """The templates by their names, of each kind that may be cloned."""

@@ -8,7 +8,7 @@ from dra_kube.resources import Kind
 from dra_operator.api.client import HttpApi
 from dra_operator.api.credentials import open_connection
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.providers.launcher import Launcher
 from dra_operator.roles.cluster_api.machine_provider import ClusterApiProvider
 from dra_operator.settings import Role, Settings

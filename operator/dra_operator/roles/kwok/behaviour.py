@@ -4,7 +4,7 @@ from collections.abc import Callable, Hashable, Mapping
 
 import msgspec
 
-from dra_operator.pacing import Clock
+from dra_operator.rate_limiting import Clock
 from dra_operator.settings import Settings
 from dra_scheduling.basics.times import duration_of
 

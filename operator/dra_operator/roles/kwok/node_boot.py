@@ -5,7 +5,7 @@ from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.behaviour import Behaviour, Pauses
 from dra_operator.roles.kwok.node_index import NodeIndex
 from dra_operator.roles.kwok.writer import KwokWriter
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.nodeclaims.conditions_and_steps import LAUNCHED, REGISTERED
 

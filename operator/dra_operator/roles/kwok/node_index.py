@@ -6,8 +6,8 @@ from dra_operator.roles.kwok.objects import is_made_up
 from dra_operator.roles.kwok.pools import is_made_up as is_published_here
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 

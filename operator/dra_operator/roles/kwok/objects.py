@@ -5,15 +5,15 @@ from collections.abc import Mapping
 
 from dra_deprecated.old_places import keep_old_names
 from dra_kube.api import Json
-from dra_operator.pacing import micro_timestamp, timestamp
 from dra_operator.providers.writer import amount_texts
+from dra_operator.rate_limiting import micro_timestamp, timestamp
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
 from dra_scheduling.basics.requirements import HOSTNAME_LABEL
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.nodeclaims.cheapest_offering import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
 from dra_scheduling.nodeclaims.conditions_and_steps import UNREGISTERED_TAINT
-from dra_scheduling.nodeclaims.launching import ARCHITECTURE, OPERATING_SYSTEM, USUAL_LABELS
-from dra_scheduling.provisioning.host_labels import with_aliases
+from dra_scheduling.provisioning.hosts.host_labels import with_aliases
 from dra_scheduling.wire import write_value
 
 PROVIDER = "kwok://"

@@ -13,8 +13,8 @@ from dra_operator.roles.kwok.pools import Withdraw
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import BEHIND_SECONDS, Freshness, on_node
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 
 

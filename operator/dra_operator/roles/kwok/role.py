@@ -9,7 +9,7 @@ from typing import NamedTuple
 from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.host import monotonic
 from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.providers.launcher import Launcher
@@ -27,9 +27,9 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims.conditions_and_steps import is_own

@@ -4,12 +4,12 @@ from dra_deprecated.old_methods import OldKwokWriter
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
 from dra_operator.api_resources import CSI_NODES, NODES, PODS, SLICES
-from dra_operator.pacing import micro_timestamp
+from dra_operator.rate_limiting import micro_timestamp
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
 from dra_operator.roles.kwok.pools import Publish, Withdraw
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.storage import CSINode
 from dra_scheduling.wire import KubernetesObject, write

@@ -6,10 +6,10 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex
 from dra_scheduling.basics.features import Features
 from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL, Expanded, expand
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import NodeSlices

@@ -9,13 +9,13 @@ from msgspec.structs import replace
 from dra_kube.api import Api
 from dra_kube.resources import Kind
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.host import monotonic, wall_time
-from dra_operator.pacing import timestamp
+from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
-from dra_operator.roles.nodeclaims.foreign_claims import ForeignClaims
+from dra_operator.roles.nodeclaims.karpenter_claims import ForeignClaims
 from dra_operator.roles.nodeclaims.pod_events import PodEvents
-from dra_operator.roles.nodeclaims.stepping import Stepper, is_cache_current, is_irreversible
+from dra_operator.roles.nodeclaims.reconciler import Stepper, is_cache_current, is_irreversible
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_operator.roles.nodeclaims.writer import StepWriter
 from dra_operator.settings import NodeClaimsMode, Settings
@@ -25,10 +25,10 @@ from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.disruption import Drift, Prospect, beside, last_words
 from dra_scheduling.disruption.disruption_conditions import EVENT_SECONDS
 from dra_scheduling.instancetypes import Expanded, expand, namesake_fault, status_of
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
 from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.nodeclaims import (

@@ -16,13 +16,13 @@ from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.evictions import KubeEvictions
 from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES
-from dra_operator.pacing import Clock
+from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.unusable import Unusable
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import Failure, InstanceType, InstanceTypeStatus
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
 from dra_scheduling.nodeclaims.conditions_and_steps import TERMINATION

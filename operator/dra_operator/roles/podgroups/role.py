@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from dra_kube.api import MERGE_PATCH, Json
 from dra_kube.errors import ApiError
 from dra_operator.api.events import EventMessage, EventType, Regarding
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.roles.podgroups.workload_watch import WatchingApi, WorkloadWatch
 from dra_operator.settings import Settings
@@ -16,13 +16,13 @@ from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.grouping.pod_grouper import DERIVED_ANNOTATIONS, PodGrouper, Ungroupable, is_empty_relay
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.membership import is_relay
-from dra_scheduling.jobs.owner_kinds import watched_owners
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.members.membership import is_relay
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.jobs.owners.owner_kinds import watched_owners
 from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.podgroups import PodGroup
-from dra_scheduling.model.workload_descriptions import CONFIRMED_ANNOTATION, DESCRIPTION_ANNOTATION
+from dra_scheduling.model.metadata.workload_descriptions import CONFIRMED_ANNOTATION, DESCRIPTION_ANNOTATION
 from dra_scheduling.model.workloads import OwnerObject
 from dra_scheduling.wire import KubernetesObject, read_as, write, write_value
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_minimums

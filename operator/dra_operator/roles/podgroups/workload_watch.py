@@ -13,7 +13,7 @@ from dra_operator.watch.following import WatchingApi as WatchingApi  # noqa: PLC
 from dra_operator.watch.watches import BLIND_CHECKS
 from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.owner_kinds import GroupedBy, OwnerKind
+from dra_scheduling.jobs.owners.owner_kinds import GroupedBy, OwnerKind
 from dra_scheduling.model.ids import ObjectKey
 
 ABSENT_SECONDS = 30.0

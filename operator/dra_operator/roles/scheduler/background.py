@@ -9,7 +9,7 @@ from dra_operator.logs import log
 from dra_operator.metrics import BACKGROUND_SEARCHES
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.cycle.events import SearchEnded
-from dra_scheduling.cycle.search_findings import SearchFinding
+from dra_scheduling.cycle.search_results import SearchFinding
 
 T = TypeVar("T")
 

@@ -21,7 +21,7 @@ from dra_operator.metrics import (
     VICTIMS_IN_VAIN,
 )
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.background_searches import TooLongError
+from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import Event
 from dra_scheduling.cycle.loop import Backlog

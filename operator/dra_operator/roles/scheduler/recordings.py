@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from dra_operator.logs import log
-from dra_operator.pacing import timestamp
+from dra_operator.rate_limiting import timestamp
 
 MOST_BYTES = 64 * 1024 * 1024
 MOST_FILES = 8
@@ -17,7 +17,7 @@ _log = log("recordings")
 
 
 class RecordingFiles:
-    """`dra_scheduling.cycle.recorder.Sink`. What cannot be written ends the recording, and never the scheduling."""
+    """The `Sink` of a recorder. What cannot be written ends the recording, and never the scheduling."""
 
     def __init__(self, folder: Path, *, most_bytes: int = MOST_BYTES, most_files: int = MOST_FILES) -> None:
         self._folder = folder

@@ -7,51 +7,51 @@ from functools import partial
 from dra_kube.resources import Kind, Resource
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import BIND_FAILED, Recorder, bind_failed
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import DEVICE_USAGES, HOLD_SETS, POD_GROUPS
 from dra_operator.host import HOST, monotonic, wall_time
 from dra_operator.logs import log
-from dra_operator.pacing import Clock, LevelGate
+from dra_operator.rate_limiting import Clock, LevelGate
 from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground, HostDeadlines
-from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter, measure_waits
-from dra_operator.roles.scheduler.default_queue_writer import DefaultQueueWriter
-from dra_operator.roles.scheduler.device_usage_writer import DeviceUsageSampler, DeviceUsageWriter
-from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
-from dra_operator.roles.scheduler.eviction_record_writer import EvictionRecordWriter
-from dra_operator.roles.scheduler.fault_sampler import FaultSampler
-from dra_operator.roles.scheduler.fraction_template_writer import FractionTemplateWriter
-from dra_operator.roles.scheduler.group_sampler import GroupSampler
-from dra_operator.roles.scheduler.group_writer import GroupWriter
-from dra_operator.roles.scheduler.hold_writer import HoldWriter
-from dra_operator.roles.scheduler.line_sampler import LineSampler
-from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
-from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
-from dra_operator.roles.scheduler.pod_status import PodStatusWriter
-from dra_operator.roles.scheduler.queue_sampler import QueueSampler
-from dra_operator.roles.scheduler.queue_writer import QueueWriter
+from dra_operator.roles.scheduler.leadership.takeover import Takeover
 from dra_operator.roles.scheduler.recordings import RecordingFiles
+from dra_operator.roles.scheduler.samplers.faults import FaultSampler
+from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
+from dra_operator.roles.scheduler.samplers.queue_positions import LineSampler
+from dra_operator.roles.scheduler.samplers.queues import QueueSampler
 from dra_operator.roles.scheduler.scheduling_thread import Calls, Level, SchedulingThread, Stop
-from dra_operator.roles.scheduler.takeover import Takeover
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.default_queue import DefaultQueueWriter
+from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageSampler, DeviceUsageWriter
+from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
+from dra_operator.roles.scheduler.writers.eviction_records import EvictionRecordWriter
+from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
+from dra_operator.roles.scheduler.writers.holds import HoldWriter
+from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter, OrderReports
+from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
+from dra_operator.roles.scheduler.writers.pod_status import PodStatusWriter
+from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
+from dra_operator.roles.scheduler.writers.queues import QueueWriter
 from dra_operator.settings import NodeClaimsMode, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.following import WatchingApi
 from dra_scheduling.basics.close_attributes import close_attributes_named
 from dra_scheduling.charges.gpu_setting import gpu_named
-from dra_scheduling.cycle.autoscaler_demand import AutoscalerDemand
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder
 from dra_scheduling.cycle.events import BindRequestWrite, LeadershipChanged, NodeClaimWrite, SearchEnded, WriteResult
 from dra_scheduling.cycle.loop import SchedulingLoop
-from dra_scheduling.cycle.plan_batch import PlanSettings
-from dra_scheduling.cycle.recorder import RecordedDeadlines, RecordedScheduler, Sink
+from dra_scheduling.cycle.nodes.autoscaler_demand import AutoscalerDemand
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.recording.recorder import RecordedDeadlines, RecordedScheduler, Sink
 from dra_scheduling.cycle.scheduler import Scheduler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.jobs.membership import Grouping
-from dra_scheduling.model.bindrequests import FAILED, BindRequest
-from dra_scheduling.model.device_usage import DeviceUsage
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.device_usage import DeviceUsage
+from dra_scheduling.model.crds.queues import USAGE_NAME
 from dra_scheduling.model.pod_topology import TopologyArgs
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.queues import USAGE_NAME
 from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
 from dra_scheduling.provisioning.who_provisions import (
     UNSCHEDULABLE,
@@ -59,7 +59,7 @@ from dra_scheduling.provisioning.who_provisions import (
     karpenter_pools,
     reason_beside_karpenter,
 )
-from dra_scheduling.queues.device_time import DevicesInUse
+from dra_scheduling.queues.device_hours import DevicesInUse
 from dra_scheduling.state.assignments import Waiting
 from dra_scheduling.topology.default_spread import default_constraints_of
 from dra_scheduling.victims.settings import EvictionSettings

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 import msgspec
 
 from dra_operator.host import HOST, monotonic
-from dra_operator.pacing import TokenBucket
+from dra_operator.rate_limiting import TokenBucket
 from dra_operator.roles.scheduler.cycle_reporter import measure
 from dra_scheduling.cycle.decisions import Decisions
 from dra_scheduling.cycle.events import DecideDuration, Event, ObjectChanged, ObjectRemoved

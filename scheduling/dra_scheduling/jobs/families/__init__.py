@@ -1,1 +1,1 @@
-"""One file for each family of workloads: all that is known of its kinds. `jobs/owner_kinds` is the table."""
+"""One file for each family of workloads: all that is known of its kinds. `jobs/owners/owner_kinds` is the table."""

@@ -8,12 +8,12 @@ from typing import ClassVar, NamedTuple
 import msgspec
 
 from dra_scheduling.jobs.job import Segments
-from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, MIN_SCALE_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.fractions import FractionRequest, fraction_request, with_fraction_claim
-from dra_scheduling.model.podgroups import NO_CONSTRAINT, PodGroupSpec, SubGroup, TopologyConstraint
+from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, PodGroupSpec, SubGroup, TopologyConstraint
+from dra_scheduling.model.metadata.fractions import FractionRequest, fraction_request, with_fraction_claim
+from dra_scheduling.model.metadata.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.workload_descriptions import NO_DESCRIPTION, Description
 from dra_scheduling.model.workload_specs import CustomWorkload, MemberTemplate
 
 TRAIN, BUILD, INFERENCE = "train", "build", "inference"

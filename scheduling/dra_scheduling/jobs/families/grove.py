@@ -12,9 +12,9 @@ from dra_scheduling.jobs.families.family import (
     WorkloadFamily,
     subgroup_name,
 )
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.podgroups import SubGroup, TopologyConstraint
+from dra_scheduling.model.crds.podgroups import SubGroup, TopologyConstraint
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.workload_specs import GroveConstraint
 

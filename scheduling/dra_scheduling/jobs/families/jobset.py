@@ -22,10 +22,10 @@ from dra_scheduling.jobs.families.family import (
     subgroup_name,
     whole_number,
 )
-from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION, OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION, OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.podgroups import SubGroup
-from dra_scheduling.model.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.crds.podgroups import SubGroup
+from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 from dra_scheduling.model.workload_specs import CustomWorkload, JobSetStartup, ReplicatedJob
 
 REPLICATED_JOB, JOB_INDEX = "jobset.sigs.k8s.io/replicatedjob-name", "jobset.sigs.k8s.io/job-index"

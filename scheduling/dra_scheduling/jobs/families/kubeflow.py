@@ -26,10 +26,10 @@ from dra_scheduling.jobs.families.family import (
     whole_number,
 )
 from dra_scheduling.jobs.job import Segments
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.podgroups import PodGroupSpec, SubGroup
-from dra_scheduling.model.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.crds.podgroups import PodGroupSpec, SubGroup
+from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 from dra_scheduling.model.workload_specs import CustomWorkloadSpec, WorkloadPart
 
 REPLICA_TYPE, REPLICA_INDEX = "training.kubeflow.org/replica-type", "training.kubeflow.org/replica-index"

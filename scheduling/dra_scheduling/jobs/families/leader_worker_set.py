@@ -21,14 +21,14 @@ from dra_scheduling.jobs.families.family import (
     whole_number,
 )
 from dra_scheduling.jobs.job import Segments
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.podgroups import NO_CONSTRAINT, SubGroup
+from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description, LeaderLayout
 from dra_scheduling.model.node_selectors import LabelSelector
 from dra_scheduling.model.node_selectors import NodeSelectorRequirement as Requirement
 from dra_scheduling.model.pod_topology import PodAffinity, PodAffinityTerm
-from dra_scheduling.model.podgroups import NO_CONSTRAINT, SubGroup
 from dra_scheduling.model.pods import Affinity, Pod
-from dra_scheduling.model.workload_descriptions import DescribedPart, Description, LeaderLayout
 from dra_scheduling.model.workload_specs import MOST_REPLICAS, MemberTemplate
 
 _PREFIX = "leaderworkerset.sigs.k8s.io/"

@@ -17,10 +17,10 @@ from dra_scheduling.jobs.families.family import (
     may_have_grown,
     subgroup_name,
 )
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.podgroups import SubGroup
-from dra_scheduling.model.workload_descriptions import DescribedPart, Description
+from dra_scheduling.model.crds.podgroups import SubGroup
+from dra_scheduling.model.metadata.workload_descriptions import DescribedPart, Description
 from dra_scheduling.model.workload_specs import WorkloadPart
 
 RAY_GROUP, NODE_TYPE = "ray.io/group", "ray.io/node-type"

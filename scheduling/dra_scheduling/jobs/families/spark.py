@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from typing import ClassVar
 
 from dra_scheduling.jobs.families.family import Kinds, MemberPlace, OwnerKind, Replacement, WorkloadFamily
-from dra_scheduling.jobs.owner_terms import OwnerTerms
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.pods import Pod
 

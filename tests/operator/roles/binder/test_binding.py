@@ -7,7 +7,7 @@ from structlog.typing import FilteringBoundLogger
 
 from dra_binder.binder import Ending, Failed, Unfinished
 from dra_binder.plan import Bound
-from dra_binder.undo import Leftover
+from dra_binder.rollback import Leftover
 from dra_builders.values import node, pod
 from dra_operating.clock import ManualClock
 from dra_operating.loop import settle
@@ -18,8 +18,8 @@ from dra_operator.roles.binder.view import ClusterView
 from dra_operator.roles.binder.wakeups import ChangeHub
 from dra_operator.watch.cache import Cache
 from dra_scheduling.model.base import OwnerReference
-from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.claims import EXTENDED_CLAIM_ANNOTATION
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import PodExtendedResourceClaimStatus, PodStatus
 from dra_scheduling.wire import KubernetesObject

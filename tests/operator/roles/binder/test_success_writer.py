@@ -9,7 +9,7 @@ from dra_operator.concurrency import Slots
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.roles.binder.success_writer import LONGEST_DELAY, SuccessWriter
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import SUCCEEDED, BindRequest, BindRequestSpec, BindRequestStatus
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestSpec, BindRequestStatus
 from dra_soak.replica import Replica
 from dra_soak.small_site import SmallSite
 from dra_soak.virtual_loop import VirtualLoop

@@ -28,8 +28,8 @@ from dra_operator.roles.binder.view import CONTENDED_SECONDS, ClusterView
 from dra_operator.watch.cache import Cache
 from dra_scheduling.extended_resources.resource_names import implicit_name
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.bindrequests import FAILED, SUCCEEDED
 from dra_scheduling.model.claims import ResourceClaimTemplate, ResourceClaimTemplateSpec
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED
 from dra_scheduling.model.pods import Container, Pod
 from dra_scheduling.wire import KubernetesObject, key_of
 from dra_soak.census import census

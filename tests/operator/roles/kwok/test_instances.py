@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from dra_operator.providers.instances import LaunchableTypes
 from dra_operator.roles.kwok.objects import address, node_of
 from dra_scheduling.basics.features import DEFAULT_FEATURES, NODE_ALLOCATABLE, Features
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.nodeclaims.launching import chosen
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.nodeclaims.cheapest_offering import chosen
 from dra_scheduling.wire import read_as
 
 TYPE, ZONE, KIND = "node.kubernetes.io/instance-type", "topology.kubernetes.io/zone", "karpenter.sh/capacity-type"

@@ -7,7 +7,7 @@ from dra_operating.provider_rigs import node_of
 from dra_operator.roles.kwok.node_index import NodeIndex
 from dra_operator.roles.kwok.writer import KwokWriter
 from dra_operator.watch.cache import Cache
-from dra_scheduling.inventory.reservations import machines_in_use
+from dra_scheduling.inventory.capacity_reservations import machines_in_use
 from dra_scheduling.wire import read
 
 CLAIM = f"{NODE_CLAIMS}/n"

@@ -11,8 +11,8 @@ from dra_operator.roles.kwok.behaviour import PREFIX, Behaviour, PoolFaults, beh
 from dra_operator.roles.kwok.pools import CONTENT, NOTHING, Publish, WantedPool, Withdraw, next_change, wanted
 from dra_scheduling.instancetypes import Expanded, expand
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.instancetypes import DeviceGroup, InstanceDevices, InstanceOffering, InstanceType
-from dra_scheduling.model.instancetypes import InstanceTypeSpec as Spec
+from dra_scheduling.model.crds.instancetypes import DeviceGroup, InstanceDevices, InstanceOffering, InstanceType
+from dra_scheduling.model.crds.instancetypes import InstanceTypeSpec as Spec
 from dra_scheduling.model.pods import Node
 from dra_scheduling.model.slices import ResourceSlice
 from kube_cel.quantity import Quantity

@@ -8,9 +8,9 @@ from dra_operator.roles.nodeclaims.claim_index import ClaimIndex
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.features import DEFAULT_FEATURES
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
-from dra_scheduling.model.nodepools import NodePool, NodePoolSpec, NodePoolStatus, NodeTemplate, NodeTemplateSpec
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
+from dra_scheduling.model.crds.nodepools import NodePool, NodePoolSpec, NodePoolStatus, NodeTemplate, NodeTemplateSpec
 from dra_scheduling.model.pods import Node, NodeSpec
 from dra_scheduling.wire import KubernetesObject, key_of, read_as
 

@@ -14,15 +14,15 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operating.watching import show
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BY_KIND
-from dra_operator.pacing import timestamp
+from dra_operator.rate_limiting import timestamp
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.disruption import DecisionRecord
 from dra_scheduling.inventory.replacements import DISRUPTION
-from dra_scheduling.model.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 from dra_scheduling.wire import KubernetesObject, read, write
 

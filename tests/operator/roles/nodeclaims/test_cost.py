@@ -15,7 +15,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operating.watching import show
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache

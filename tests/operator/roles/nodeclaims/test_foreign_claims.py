@@ -16,15 +16,15 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operating.watching import show
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BY_KIND
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node
 
 CASES = load_yaml(Path(__file__).with_name("foreign_claims.yaml").read_text())["cases"]

@@ -6,13 +6,13 @@ from dra_apiserver.client import MemoryApi
 from dra_builders.values import node
 from dra_kube.api import Json
 from dra_operator.api_resources import INSTANCE_TYPES, NODES, SLICES
-from dra_operator.roles.nodeclaims.stepping import is_cache_current, is_irreversible
+from dra_operator.roles.nodeclaims.reconciler import is_cache_current, is_irreversible
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import Freshness
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import Failure
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
+from dra_scheduling.model.crds.instancetypes import Failure
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
 from dra_scheduling.nodeclaims import ChangeStatus, ChangeType, Delete, Release, Step, Wait
 
 PROVIDER = "test://n"

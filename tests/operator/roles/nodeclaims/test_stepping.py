@@ -8,10 +8,10 @@ from dra_kube.api import Json
 from dra_kube.errors import ApiError, ThrottledError
 from dra_operating.clock import ManualClock
 from dra_operator.api.events import EventMessage, Recorder
-from dra_operator.roles.nodeclaims.stepping import RECHECK_SECONDS, Stepper
+from dra_operator.roles.nodeclaims.reconciler import RECHECK_SECONDS, Stepper
 from dra_operator.roles.nodeclaims.writer import StepWriter
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClassRef
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClassRef
 from dra_scheduling.nodeclaims import ChangeNode, Delete, Evict, Wait
 from dra_scheduling.nodeclaims.conditions_and_steps import Notice as ToTell
 from dra_scheduling.wire import read_as, write

@@ -11,16 +11,16 @@ from dra_kube.resources import Kind
 from dra_operating.clock import ManualClock
 from dra_operating.loop import running, settle
 from dra_operator.api.events import Recorder
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS
 from dra_operator.roles.nodeclaims.role import NodeClaimsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.intake import BadInput, Intake
 from dra_operator.watch.watches import Watches
-from dra_scheduling.model.instancetypes import InstanceType
-from dra_scheduling.model.nodeclaims import NodeClaim
-from dra_scheduling.model.nodepools import NodePool
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
 
 HUGE = "1e400"
 OWN: Json = {"group": "dra-scheduler.dev", "kind": "InstanceType", "name": "default"}

@@ -9,10 +9,10 @@ from dra_operating.clock import ManualClock
 from dra_operator.roles.nodeclaims.writer import Blocked, StepWriter
 from dra_scheduling.model.base import ObjectMeta, OwnerReference
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.instancetypes import Failure, InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
+from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.model.node_selectors import Taint
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimSpec, NodeClaimStatus, NodeClassRef
-from dra_scheduling.model.nodepools import NodePool, NodePoolStatus
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
 from dra_scheduling.wire import read_as, write
 

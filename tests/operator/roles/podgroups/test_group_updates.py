@@ -8,14 +8,14 @@ from msgspec.structs import replace
 from dra_apiserver.client import MemoryApi
 from dra_builders import manifests
 from dra_kube.api import Json
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import POD_GROUPS
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
-from dra_scheduling.jobs.owner_terms import MIN_MEMBER_ANNOTATION
+from dra_scheduling.jobs.owners.job_labels import MIN_MEMBER_ANNOTATION
 from dra_scheduling.model.base import ObjectMeta
-from dra_scheduling.model.podgroups import MANAGED_BY, PodGroup, PodGroupSpec
+from dra_scheduling.model.crds.podgroups import MANAGED_BY, PodGroup, PodGroupSpec
 from dra_scheduling.model.workloads import BatchJob
 from dra_scheduling.wire import read, write
 

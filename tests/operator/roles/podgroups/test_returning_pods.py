@@ -7,13 +7,13 @@ from msgspec.structs import replace
 
 from dra_apiserver.client import MemoryApi
 from dra_apiserver.served_kinds import custom_kind
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.roles.podgroups.role import PodGroupsRole
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.jobs.membership import Grouping
-from dra_scheduling.model.podgroups import MANAGED_BY
+from dra_scheduling.jobs.members.membership import Grouping
+from dra_scheduling.model.crds.podgroups import MANAGED_BY
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.wire import read
 

@@ -10,7 +10,7 @@ from dra_kube.errors import ApiError
 from dra_operating.loop import on_virtual_clock, running
 from dra_operator.roles.podgroups.workload_watch import WorkloadWatch
 from dra_scheduling.grouping.pod_grouper import PodGrouper
-from dra_scheduling.jobs.owner_kinds import WATCHED_OWNERS
+from dra_scheduling.jobs.owners.owner_kinds import WATCHED_OWNERS
 
 (MPI,) = (one for one in WATCHED_OWNERS if one.kind == "MPIJob")
 OLDER = custom_kind("kubeflow.org/v1", "MPIJob")

@@ -5,11 +5,11 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_builders.values import pod
 from dra_kube.errors import ApiError, ConflictError, ThrottledError, UnclearError
 from dra_operating.objects import at, bind_request, raw
-from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
-from dra_scheduling.model.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.metadata.revocations import POD_VERSION
 from dra_scheduling.model.pods import Pod
-from dra_scheduling.model.revocations import POD_VERSION
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as
 

@@ -8,7 +8,7 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
 from dra_operating.loop import run_briefly
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.device_usage_writer import DeviceUsageWriter
+from dra_operator.roles.scheduler.writers.device_usage import DeviceUsageWriter
 
 PATH = "/apis/dra-scheduler.dev/v1alpha1/deviceusages/default"
 

@@ -12,19 +12,19 @@ from dra_kube.errors import UnclearError
 from dra_operating.clock import ManualClock
 from dra_operator.api.events import EventMessage, EventType, Recorder
 from dra_operator.api_resources import NODE_CLAIMS, NODES, PODS
-from dra_operator.roles.scheduler.disruption_writer import DisruptionWriter
+from dra_operator.roles.scheduler.writers.disruption import DisruptionWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.times import seconds_of
-from dra_scheduling.cycle.disrupt import MOST_TOLD, TOLD_SECONDS, Disruptor, StayNotices
 from dra_scheduling.cycle.events import DisruptionWrites
+from dra_scheduling.cycle.nodes.disrupt import MOST_TOLD, TOLD_SECONDS, Disruptor, StayNotices
 from dra_scheduling.cycle.reporter import SILENT
 from dra_scheduling.cycle.timers import NO_DEADLINES
 from dra_scheduling.disruption import Close, Create, DecisionRecord, Ineligible, MarkNodeClaim, Stay, Step
 from dra_scheduling.disruption.decision_annotations import annotated
 from dra_scheduling.inventory.replacements import DISRUPTION, REPLACES
 from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim
 from dra_scheduling.model.pods import Node, Pod
 from dra_scheduling.model.slices import ResourceSlice
 from dra_scheduling.wire import key_of, read, write

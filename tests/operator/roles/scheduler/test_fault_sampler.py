@@ -3,14 +3,14 @@
 from dra_cases.faulty_worlds import XID, rule_for
 from dra_cases.restarted_worlds import MEMBER, RestartedWorld
 from dra_operator.metrics import FAULTY_PODS, REGISTRY
-from dra_operator.roles.scheduler.fault_sampler import FaultSampler
-from dra_operator.roles.scheduler.group_sampler import GroupSampler
-from dra_scheduling.cycle.group_reports import kubernetes_conditions, pod_group_status
+from dra_operator.roles.scheduler.samplers.faults import FaultSampler
+from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
 from dra_scheduling.model.conditions import condition_of
+from dra_scheduling.model.crds.podgroups import PodGroupStatus
 from dra_scheduling.model.device_taint_rules import DeviceTaintRule
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
-from dra_scheduling.model.podgroups import PodGroupStatus
 from dra_scheduling.victims.settings import EvictionSettings
 
 SETTINGS = SchedulerSettings(eviction=EvictionSettings(fault_taints=frozenset({XID})))

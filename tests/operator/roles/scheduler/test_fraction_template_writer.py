@@ -11,7 +11,7 @@ from dra_apiserver.client import Fault, MemoryApi
 from dra_builders import manifests
 from dra_kube.errors import UnclearError, error_of
 from dra_operating.loop import running, settle
-from dra_operator.roles.scheduler.fraction_template_writer import FractionTemplateWriter
+from dra_operator.roles.scheduler.writers.fraction_templates import FractionTemplateWriter
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache, Novelty
 from dra_scheduling.model.claims import ResourceClaimTemplate

@@ -13,12 +13,12 @@ from dra_kube.errors import ApiError, UnclearError
 from dra_operating.loop import running, settle
 from dra_operating.objects import at
 from dra_operator.api_resources import BIND_REQUESTS
-from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
 from dra_scheduling.cycle.decisions import BindGroup
-from dra_scheduling.model.bindrequests import PREEMPT, BindPromise, BindRequest, GroupClaims, Victim, VolumeBinding
-from dra_scheduling.model.revocations import POD_VERSION
+from dra_scheduling.model.crds.bindrequests import PREEMPT, BindPromise, BindRequest, GroupClaims, Victim, VolumeBinding
+from dra_scheduling.model.metadata.revocations import POD_VERSION
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as, write
 from dra_scheduling.wire.carried_fields import CARRIED_ANNOTATION, with_carried_decision

@@ -9,14 +9,14 @@ from dra_builders.groups import pod_group
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.group_sampler import PREEMPTED, GroupSampler
+from dra_operator.roles.scheduler.samplers.podgroups import PREEMPTED, GroupSampler
 from dra_scheduling.cycle.events import LeadershipChanged, ObjectChanged, ObjectRemoved
-from dra_scheduling.cycle.group_reports import GroupReport, kubernetes_conditions, pod_group_status
 from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.status.group_status import GroupReport, kubernetes_conditions, pod_group_status
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.podgroups import PodGroupStatus
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
-from dra_scheduling.model.podgroups import PodGroupStatus
 from dra_scheduling.wire import write_value
 
 NOW, LATER = "2026-01-01T00:00:00Z", "2026-01-02T00:00:00Z"

@@ -5,13 +5,13 @@ import asyncio
 from dra_apiserver.client import MemoryApi
 from dra_kube.api import Json
 from dra_operator.api_resources import BY_KIND
-from dra_operator.roles.scheduler.group_writer import GroupWriter
+from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
 from dra_operator.watch.cache import Cache
-from dra_scheduling.cycle.group_reports import SCHEDULED, GroupReport
+from dra_scheduling.cycle.status.group_status import SCHEDULED, GroupReport
 from dra_scheduling.jobs.job import JobKey
 from dra_scheduling.model.base import ObjectMeta
 from dra_scheduling.model.conditions import Condition
-from dra_scheduling.model.podgroups import GroupResources, PodGroup
+from dra_scheduling.model.crds.podgroups import GroupResources, PodGroup
 
 
 async def test_a_write_that_hangs_does_not_hold_up_other_groups() -> None:

@@ -3,10 +3,10 @@
 from dra_apiserver.client import Fault, MemoryApi
 from dra_kube.errors import UnclearError
 from dra_operating.loop import run_briefly, running
-from dra_operator.roles.scheduler.hold_writer import HoldWriter
+from dra_operator.roles.scheduler.writers.holds import HoldWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.model.holds import COOLDOWN, Hold
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold
 from dra_scheduling.wire import read
 
 FIRST, SECOND = (Hold(kind=COOLDOWN, id=name, node="n", until=30.0) for name in "ab")

@@ -8,16 +8,22 @@ from msgspec.structs import replace
 from dra_builders.gpu_worlds import NOW
 from dra_builders.timed_worlds import HOUR, timed
 from dra_cases.gpu_clusters import cluster_of
-from dra_operator.roles.scheduler.group_sampler import GroupSampler
-from dra_operator.roles.scheduler.line_sampler import FEW_PODS, FIRST_SECONDS, MOST_TOLD, ROUND_SECONDS, LineSampler
+from dra_operator.roles.scheduler.samplers.podgroups import GroupSampler
+from dra_operator.roles.scheduler.samplers.queue_positions import (
+    FEW_PODS,
+    FIRST_SECONDS,
+    MOST_TOLD,
+    ROUND_SECONDS,
+    LineSampler,
+)
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.group_reports import kubernetes_conditions, pod_group_status
-from dra_scheduling.cycle.line_places import line_condition, stored_place
-from dra_scheduling.cycle.reserve import DEFAULT_WAIT
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
+from dra_scheduling.cycle.status.group_status import kubernetes_conditions, pod_group_status
+from dra_scheduling.cycle.status.queue_positions import line_condition, stored_place
 from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup, PodGroupStatus
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import KubernetesPodGroupStatus
-from dra_scheduling.model.podgroups import LinePlace, PodGroup, PodGroupStatus
 from dra_scheduling.model.pods import Pod
 
 

@@ -7,14 +7,14 @@ from dra_operating.loop import on_virtual_clock
 from dra_operating.objects import at
 from dra_operating.supply import cpu_pod, instance_type, node_pool
 from dra_operator.api_resources import NODE_CLAIMS, PODS
-from dra_operator.roles.scheduler.nodeclaim_writer import NodeClaimWriter, OrderReports
+from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter, OrderReports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import NodeClaimOrder
 from dra_scheduling.cycle.messages import nominated_to_nodeclaim
 from dra_scheduling.inventory import nominees_of
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import provision
 from dra_scheduling.wire import read_as, write

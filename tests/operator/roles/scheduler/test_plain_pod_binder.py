@@ -9,14 +9,14 @@ from dra_operating.loop import run_briefly
 from dra_operating.objects import bind_request
 from dra_operator.api.binder_ports import KubePods
 from dra_operator.api.events import Recorder
-from dra_operator.roles.scheduler.bindrequest_writer import Reports
-from dra_operator.roles.scheduler.plain_pods import PlainPodBinder
+from dra_operator.roles.scheduler.writers.bindrequests import Reports
+from dra_operator.roles.scheduler.writers.plain_pods import PlainPodBinder
 from dra_operator.settings import Settings
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import BindGroup
 from dra_scheduling.cycle.events import WriteResult
-from dra_scheduling.model.bindrequests import FAILED, ExtendedResourceClaimAllocation
+from dra_scheduling.model.crds.bindrequests import FAILED, ExtendedResourceClaimAllocation
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import KubernetesObject, read, write
 

@@ -4,7 +4,7 @@ from contextvars import copy_context
 from dra_operator.host import HOST, OperatorHost
 from dra_operator.metrics import REGISTRY
 from dra_operator.roles.scheduler.cycle_reporter import MetricsReporter
-from dra_scheduling.cycle.background_searches import TooLongError
+from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.reporter import Phase
 
 

@@ -9,7 +9,7 @@ from dra_operating.clock import ManualClock
 from dra_operating.loop import run_briefly
 from dra_operating.objects import raw
 from dra_operator.api.events import Recorder
-from dra_operator.roles.scheduler.pod_status import PASSING_SECONDS, PodStatusWriter
+from dra_operator.roles.scheduler.writers.pod_status import PASSING_SECONDS, PodStatusWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason
 from dra_scheduling.model.pods import Pod, PodCondition

@@ -13,12 +13,12 @@ from dra_kube.errors import ConflictError
 from dra_operating.loop import run_briefly, running
 from dra_operator.api.events import EventMessage
 from dra_operator.metrics import REGISTRY
-from dra_operator.roles.scheduler.queue_sampler import READS_AT_ONCE, SAMPLE_SECONDS, QueueSample, QueueSampler
-from dra_operator.roles.scheduler.queue_writer import QueueWriter
+from dra_operator.roles.scheduler.samplers.queues import READS_AT_ONCE, SAMPLE_SECONDS, QueueSample, QueueSampler
+from dra_operator.roles.scheduler.writers.queues import QueueWriter
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.queues import Queue
 from dra_scheduling.model.ids import ObjectKey
-from dra_scheduling.model.queues import Queue
 from dra_scheduling.model.slices import DeviceClass
 from dra_scheduling.wire import KubernetesObject, write
 

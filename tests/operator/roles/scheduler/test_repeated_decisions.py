@@ -3,10 +3,10 @@ import msgspec
 from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
 from dra_operator.api_resources import BIND_REQUESTS
-from dra_operator.roles.scheduler.bindrequest_writer import BindRequestWriter, Reports
+from dra_operator.roles.scheduler.writers.bindrequests import BindRequestWriter, Reports
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cycle.allocate import bind_request
-from dra_scheduling.model.bindrequests import FAILED, BindRequest, BindRequestStatus
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest, BindRequestStatus
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment
 from dra_scheduling.wire import read_as, write

@@ -8,9 +8,9 @@ from dra_apiserver.client import MemoryApi
 from dra_builders.values import pod
 from dra_operating.loop import settle
 from dra_operating.objects import raw
-from dra_operator.api.leases import Leadership
+from dra_operator.api.leader_election import Leadership
 from dra_operator.api_resources import PODS
-from dra_operator.roles.scheduler.takeover import Takeover
+from dra_operator.roles.scheduler.leadership.takeover import Takeover
 from dra_operator.settings import Role, Settings
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.freshness import PAGE

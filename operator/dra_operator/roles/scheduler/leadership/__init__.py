@@ -1,0 +1,1 @@
+"""What happens when a replica starts or stops leading, and when a shard has no leader."""

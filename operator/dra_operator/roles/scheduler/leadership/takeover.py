@@ -1,0 +1,155 @@
+"""What a new leader does before its first decision: it sees all that the last one wrote, and revokes what is late."""
+
+import asyncio
+from collections.abc import Callable, Container, Iterator
+from contextlib import aclosing, suppress
+from functools import partial
+
+from dra_kube.api import Json
+from dra_kube.errors import ApiError
+from dra_kube.resources import Kind, Resource
+from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.api.leader_election import Leadership
+from dra_operator.api_resources import BIND_REQUESTS, EVICTION_RECORDS, HOLD_SETS, NODE_CLAIMS, PODS
+from dra_operator.logs import log
+from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
+from dra_operator.settings import Settings
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.following import METADATA, WatchingApi
+from dra_operator.watch.freshness import NAMES_ONLY, list_pages
+from dra_operator.watch.session import version_of
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import scheduler_of
+
+LISTS = RetryPolicy(backoff=Backoff(1.0, 1.0))
+VERSIONS = RetryPolicy(backoff=Backoff(1.0, 1.0), repeated=(ApiError,))
+REVOCATIONS = RetryPolicy(attempts=3, backoff=Backoff(0.5, 1.0))
+"""Bounded: a pod whose status cannot be written must not stop the scheduling of all others."""
+LOOK_SECONDS = 0.02
+BOOKMARK_SECONDS = 3
+"""The shortest watch that gets a bookmark: the server sends one two seconds before the end."""
+RECORDS = (HOLD_SETS, EVICTION_RECORDS)
+"""From its first decision on a leader writes these from its memory, and what it has not seen by then is lost."""
+
+_log = log("scheduler")
+
+
+class Takeover:
+    """`progress` returns the resource version up to which every change of a kind is in the cache."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        api: WatchingApi,
+        cache: Cache,
+        leadership: Leadership,
+        progress: Callable[[Kind], int],
+        served: Container[Resource] = (),
+    ) -> None:
+        self._records = tuple(one for one in RECORDS if one in served)
+        self._settings = settings
+        self._api = api
+        self._cache = cache
+        self._leadership = leadership
+        self._progress = progress
+
+    async def run(self, left: Callable[[Pod], None] = lambda _: None) -> None:
+        """Return when it is safe to decide, or this replica no longer leads. `left` gets the pods still to revoke."""
+        if self._settings.nodeclaims.creates:
+            await self._learn_node_claims()
+        if not self._settings.leader_elect:
+            # The process has only just listed everything.
+            return
+        await asyncio.gather(*map(self._catch_up, (BIND_REQUESTS, *self._records)), self._catch_up_with_pods())
+        if not self._leadership.was_handed_over:
+            pods = filter(self._may_be_in_flight, self._cache.of_kind(Pod))
+            revocations = (self._revoke(pods, left) for _ in range(self._settings.bind_concurrency))
+            if any(await asyncio.gather(*revocations)):
+                await self._catch_up_with_pods()
+
+    def _may_be_in_flight(self, pod: Pod) -> bool:
+        spec = pod.spec
+        is_excluded = spec.node_name or spec.scheduling_gates or pod.metadata.is_deleting
+        # A pod that has moved to another shard stays in the cache, and its request may still take room in this one.
+        return scheduler_of(pod) in self._settings.scheduler_name and not is_excluded
+
+    async def _revoke(self, pods: Iterator[Pod], left: Callable[[Pod], None]) -> int:
+        """Revoke the late writes for pods; return how many of them may have been bound first."""
+        unknown = 0
+        for pod in pods:
+            if not self._leadership.is_leading:
+                break
+            try:
+                unknown += await retry(partial(self._revoke_one, pod), REVOCATIONS, asyncio.sleep)
+            except ApiError as error:
+                unknown += 1
+                left(pod)
+                _log.warning("could not revoke the last leader's writes", pod=str(pod.key), error=str(error))
+        return unknown
+
+    async def _revoke_one(self, pod: Pod) -> bool:
+        seen = self._cache.get(BindRequest, pod.key)
+        return await revoke_late_writes(self._api, pod, seen, lambda: self._leadership.is_leading)
+
+    async def _catch_up_with_pods(self) -> None:
+        for name in sorted(self._settings.scheduler_name):
+            await self._catch_up(PODS, f"spec.schedulerName={name}")
+
+    async def _catch_up(self, resource: Resource, selector: str = "") -> None:
+        """Wait for the watch to reach the newest object. It may never reach the version of the list itself."""
+        version = await retry(partial(self._newest, resource, selector), VERSIONS, asyncio.sleep, failed=_list_failed)
+        while self._leadership.is_leading and self._progress(resource.kind) < version:  # noqa: ASYNC110  once a term
+            await asyncio.sleep(LOOK_SECONDS)
+
+    async def _newest(self, resource: Resource, selector: str) -> int:
+        """Return a version that the watch will reach, and then lack no change. Raises `ApiError`."""
+        if not self._leadership.is_leading:
+            return 0
+        newest, is_first = 0, True
+        async with aclosing(list_pages(self._api, resource.path, NAMES_ONLY, selector)) as pages:
+            async for page in pages:
+                is_long = is_first and (page.get("metadata") or {}).get("continue")
+                if is_long and (changed := await self._last_change(resource, version_of(page))) is not None:
+                    return changed
+                newest, is_first = max([newest, *map(version_of, page.get("items") or ())]), False
+        return newest
+
+    async def _last_change(self, resource: Resource, until: int) -> int | None:
+        """Return the version of the last change up to that of a list, or of the next one; None if that is not known.
+
+        A second watch tells it in two seconds at most, where the rest of the list would take many.
+        """
+        last = self._progress(resource.kind)
+        if last >= until:
+            return last
+        events = self._api.watch(resource.path, str(last), accept=METADATA.format(""), seconds=BOOKMARK_SECONDS)
+        with suppress(ApiError):
+            async with aclosing(events):
+                async for event in events:
+                    if event["type"] == "ERROR":
+                        break
+                    version = version_of(event["object"])
+                    last = last if event["type"] == "BOOKMARK" else version
+                    if version >= until:
+                        return last
+        return None
+
+    async def _learn_node_claims(self) -> None:
+        """Take in every NodeClaim there is, so that no pod gets a second node."""
+
+        async def listed() -> Json:
+            return await self._api.request("GET", NODE_CLAIMS.path) if self._leadership.is_leading else {}
+
+        try:
+            answer = await retry(listed, LISTS, asyncio.sleep, failed=_list_failed)
+        except ApiError as error:
+            _log.debug("there are no NodeClaims to list", error=str(error))
+            return
+        for item in answer.get("items") or ():
+            self._api.learn({"apiVersion": NODE_CLAIMS.api_version, "kind": NodeClaim.__name__, **item})
+
+
+def _list_failed(error: ApiError, _: int) -> None:
+    _log.warning("cannot take over yet", error=str(error))

@@ -1,0 +1,60 @@
+"""Counts the pods with faulty devices, and records an Event on each. For a lone pod there is no other report."""
+
+from collections.abc import Callable
+
+from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.metrics import FAULT_BRAKED_PODS, FAULTY_PODS
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.fault_messages import fault_condition
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.victims.mass_fault_guard import MANY_FAULTS
+
+
+class FaultSampler:
+    """Runs on the scheduling thread, and looks only at the pods of this scheduler whose faults have changed."""
+
+    def __init__(self, cluster: Cluster, tell: Callable[[EventMessage], None]) -> None:
+        self._cluster, self._tell = cluster, tell
+        self._changed = set(cluster.faults.pods)
+        self._was_leading = False
+        self._causes: dict[ObjectKey, set[str]] = {}
+        self._braked: set[ObjectKey] = set()
+        self._told: dict[ObjectKey, tuple[str, str]] = {}
+        """The UID of each pod, and the message of its last Event."""
+        cluster.faults.watchers.append(self._changed.add)
+
+    def run(self, *, is_leading: bool) -> None:
+        """Bring the metrics up to date. Only the leader records Events."""
+        if is_leading and not self._was_leading:
+            self._changed.update(self._cluster.faults.pods)
+        self._was_leading = is_leading
+        if not self._changed:
+            return
+        for key in sorted(self._changed):
+            self._look_at(key)
+        self._changed.clear()
+        FAULT_BRAKED_PODS.set(len(self._braked))
+
+    def _look_at(self, key: ObjectKey) -> None:
+        cluster, pod, told = self._cluster, self._cluster.pod(key), self._told.pop(key, None)
+        for cause in self._causes.pop(key, ()):
+            FAULTY_PODS.labels(cause).dec()
+        self._braked.discard(key)
+        if pod is None or pod.spec.scheduler_name not in cluster.scheduler_names:
+            return
+        if (fault := fault_condition(cluster, (pod,))) is None:
+            return
+        self._causes[key] = {one.key for one in cluster.faults.of(pod)}
+        for cause in self._causes[key]:
+            FAULTY_PODS.labels(cause).inc()
+        if cluster.faults.spared.get(key, "").startswith(MANY_FAULTS):
+            self._braked.add(key)
+        if self._was_leading:
+            self._told[key] = (pod.metadata.uid, fault.message)
+            if told != self._told[key]:
+                about = Regarding.of(pod)
+                self._tell(
+                    EventMessage(
+                        regarding=about, severity=EventType.WARNING, reason=fault.reason, message=fault.message
+                    )
+                )

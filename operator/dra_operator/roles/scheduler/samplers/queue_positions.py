@@ -1,0 +1,101 @@
+"""Works out the places of the waiting groups, and passes on those that are worth a write."""
+
+import math
+from collections.abc import Callable
+from functools import partial
+
+from dra_operator.host import cpu_seconds
+from dra_operator.roles.scheduler.background import PATIENCE_SECONDS, CopyBackground
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.queue_positions import is_outdated, line_places, stored_place
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.podgroups import LinePlace
+
+FIRST_SECONDS = 5.0
+"""A group that starts sooner is told nothing."""
+ROUND_SECONDS = 30.0
+TIME_SHARE = 0.02
+"""Of the thread's time, rounds take this much at most."""
+MOST_TOLD = 100
+"""In one round, from the front of each queue on."""
+FEW_PODS = 100
+"""With more pods, or after a long round, the round is run in the background."""
+POLL_SECONDS, LONGEST_WAIT = 1.0, 300.0
+_Round = tuple[dict[JobKey, LinePlace], float]
+"""The places that are worth a write, and the CPU seconds."""
+
+
+class LineSampler:
+    """Has rounds only while a group waits. `reserve_after` is the setting of the loop."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        reserve_after: float,
+        cpu_seconds: Callable[[], float] = cpu_seconds,
+        background: CopyBackground | None = None,
+    ) -> None:
+        self._background = background
+        self._ended: _Round | None = None
+        self._took, self._tried_since = 0.0, math.inf
+        self._cluster, self._reserve_after, self._cpu_seconds = cluster, reserve_after, cpu_seconds
+        self.told: dict[JobKey, LinePlace | None] = {}
+        """For each waiting group, the place that its status is to show; None until the first round."""
+        self._due, self._rest_until = math.inf, 0.0
+
+    @property
+    def due(self) -> float:
+        """When the next round is."""
+        return max(self._due, self._rest_until) if self.told else math.inf
+
+    def note(self, key: JobKey, now: float, *, is_waiting: bool) -> LinePlace | None:
+        """Follow whether a group waits, and return its place."""
+        if not is_waiting:
+            self.told.pop(key, None)
+        elif key not in self.told:
+            if not self.told:
+                self._ended, self._tried_since = None, math.inf
+            self._due = min(self._due if self.told else math.inf, now + FIRST_SECONDS)
+            # What an earlier leader wrote may still hold.
+            self.told[key] = stored_place(self._cluster, key)
+        return self.told.get(key)
+
+    def run(self, now: float) -> list[JobKey]:
+        """Have a round if one is due, and return the groups whose place has changed. No statement may be open."""
+        if now < self.due:
+            return []
+        if self._is_long() and self._in_background(now):
+            self._due = now + POLL_SECONDS
+            return []
+        ended, self._ended = self._ended, None
+        self._due, self._tried_since = now + ROUND_SECONDS, math.inf
+        try:
+            places, self._took = ended or self._round(now)
+        finally:
+            self._rest_until = now + self._took / TIME_SHARE
+        changed = {key: place for key, place in places.items() if key in self.told}
+        self.told |= changed
+        return list(changed)
+
+    def _round(self, now: float) -> _Round:
+        began = self._cpu_seconds()
+        try:
+            places = line_places(self._cluster, now, self._reserve_after).places
+        finally:
+            self._took = self._cpu_seconds() - began
+        outdated = (key for key, told in self.told.items() if key in places and is_outdated(told, places[key], now))
+        changed = sorted(outdated, key=lambda key: places[key].position)[:MOST_TOLD]
+        return {key: places[key] for key in changed}, self._took
+
+    def _is_long(self) -> bool:
+        return len(self._cluster.placements.pods) > FEW_PODS or self._took > PATIENCE_SECONDS
+
+    def _in_background(self, now: float) -> bool:
+        """Return whether the round is left to the background for now. Searches go first there, but not for ever."""
+        background, self._tried_since = self._background, min(self._tried_since, now)
+        if background is None or self._ended is not None or now > self._tried_since + LONGEST_WAIT:
+            return False
+        return not background.is_idle or background.run(partial(self._round, now), self._take)
+
+    def _take(self, ended: _Round | None) -> None:
+        self._ended = ended

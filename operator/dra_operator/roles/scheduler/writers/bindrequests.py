@@ -1,0 +1,267 @@
+"""Writes decisions down as BindRequests: one a pod, in the place of what is left of earlier ones."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from functools import partial
+
+import msgspec
+
+from dra_binder.claim_locks import Turns
+from dra_kube.api import Api
+from dra_kube.errors import ApiError
+from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.host import new_id
+from dra_operator.logs import log
+from dra_operator.roles.scheduler.leadership.late_writes import revoke_late_writes
+from dra_operator.roles.scheduler.writers.stored_request import InstalledCrd, StoredRequest
+from dra_operator.roles.scheduler.writers.write_results import result_of
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.decisions import BindGroup
+from dra_scheduling.cycle.events import WriteResult
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import with_kept_queue
+from dra_scheduling.model.metadata.revocations import may_come_again, pod_version, with_pod_version
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.shards import scheduler_of
+from dra_scheduling.queues.amounts import DeviceResource
+from dra_scheduling.state.assignments import Assignment
+
+WITHDRAW_AGAIN_SECONDS = 5.0
+DOUBTS = RetryPolicy(attempts=10, backoff=Backoff(0.5, 16.0))
+"""The pauses add up to more than the minute after which the API server gives a request up."""
+
+_log = log("bindrequests")
+
+
+class Reports(msgspec.Struct, frozen=True, kw_only=True):
+    """Who is told how it ended: the scheduler's thread, and for errors the pod."""
+
+    ended: Callable[[Pod, WriteResult], None]
+    refused: Callable[[Pod, str], None]
+
+
+class _GroupWrites:
+    """The writes of one group so far. It `is_incomplete` once a member is certain to have no BindRequest."""
+
+    __slots__ = ("gang_id", "is_in_term", "is_incomplete", "results", "size")
+
+    def __init__(self, size: int, is_in_term: Callable[[], bool] = lambda: True) -> None:
+        self.is_in_term = is_in_term
+        self.size = size
+        self.gang_id = new_id()
+        self.results: list[tuple[Assignment, WriteResult]] = []
+        self.is_incomplete = False
+
+
+class BindRequestWriter:
+    """A number of writers behind one queue."""
+
+    def __init__(
+        self,
+        api: Api,
+        cache: Cache,
+        reports: Reports,
+        *,
+        backoff_limit: int,
+        may_write: Callable[[], bool],
+        gpu: DeviceResource = DEFAULT_GPU,
+    ) -> None:
+        self._api = api
+        self._cache = cache
+        self._reports = reports
+        self._backoff_limit = backoff_limit
+        self._gpu = gpu
+        self._crd = InstalledCrd()
+        self._may_write = may_write
+        self._waiting: asyncio.Queue[Callable[[], Awaitable[None]]] = asyncio.Queue()
+        # A promise, its withdrawal and the next decision about a pod must reach the server in this order.
+        self._turns = Turns()
+        self._unrevoked: dict[ObjectKey, Pod] = {}
+        # Apart from the writers: pods whose status cannot be written must not hold them up.
+        self._revocations: WorkQueue[ObjectKey] = WorkQueue("bindrequests")
+
+    def submit(self, group: BindGroup, is_in_term: Callable[[], bool] = lambda: True) -> None:
+        """Write the decisions down soon, as long as `is_in_term` holds: all of them, or none stays."""
+        writes = _GroupWrites(len(group.members), is_in_term)
+        for member in group.members:
+            self._waiting.put_nowait(partial(self._write_member, member, writes))
+
+    def withdraw(self, promised: Assignment) -> None:
+        """Delete the pod's BindRequest soon, if it still holds the promise."""
+        self._waiting.put_nowait(partial(self._withdraw, promised))
+
+    def revoke(self, pod: Pod) -> None:
+        """Revoke the pod's late writes soon, and try until that is done or the pod waits no longer."""
+        self._unrevoked[pod.key] = pod
+        self._revocations.add(pod.key)
+
+    def removed(self, request: BindRequest) -> None:
+        """Take note that a BindRequest is gone: only its name kept a repeated creation out."""
+        pod = None if request.phase == SUCCEEDED else self._exposed_by(request)
+        # The pod of another shard is left to that one, which knows its next request.
+        if pod is not None and scheduler_of(pod) == pod.spec.scheduler_name:
+            self.revoke(pod)
+
+    async def run_revocations(self) -> None:
+        """Write the revocations that nobody waits for, until cancelled."""
+        await self._revocations.work(self._revoke)
+
+    async def run(self) -> None:
+        """Be one of the writers, until cancelled."""
+        while True:
+            work = await self._waiting.get()
+            await work()
+            self._waiting.task_done()
+
+    async def finish(self, seconds: float) -> bool:
+        """Write for so many seconds more; return whether no BindRequest can arrive afterwards."""
+        try:
+            async with asyncio.timeout(seconds):
+                await self._waiting.join()
+        except TimeoutError:
+            return False
+        self._may_write = lambda: False
+        return not self._unrevoked
+
+    async def write(self, assignment: Assignment) -> None:
+        """Write one decision down and report how it ended."""
+        await self._write_member(assignment, _GroupWrites(1))
+
+    async def _write_member(self, assignment: Assignment, writes: _GroupWrites) -> None:
+        stored = StoredRequest(self._api, assignment.pod.key, self._crd)
+        try:
+            result = WriteResult.DROPPED if writes.is_incomplete else await self._put(assignment, writes, stored)
+        except BaseException:
+            self._reports.ended(assignment.pod, WriteResult.LOST)
+            raise
+        # A request in doubt may have completed the gang, which may be half bound by now. That is left to the binder.
+        writes.is_incomplete |= result is not WriteResult.DONE and not stored.is_in_doubt
+        writes.results.append((assignment, result))
+        if len(writes.results) == writes.size:
+            results = [await self._settle(*one, writes) for one in writes.results]
+            for (member, _), final in zip(writes.results, results, strict=True):
+                self._reports.ended(member.pod, final)
+
+    async def _put(self, assignment: Assignment, writes: _GroupWrites, stored: StoredRequest) -> WriteResult:
+        pod, wanted = assignment.pod, bind_request(assignment, self._backoff_limit, writes.gang_id, self._gpu)
+        wanted = with_kept_queue(wanted, assignment.queue)
+        line = _log.bind(pod=str(pod.key), node=assignment.node, bindrequest=str(pod.key))
+
+        def is_wanted() -> bool:
+            return writes.is_in_term() and self._is_wanted(pod)
+
+        async with self._turns.at(pod.key):
+            wanted = with_pod_version(wanted, (self._cache.get(Pod, pod.key) or pod).metadata.resource_version)
+            try:
+                is_there = await stored.put(wanted, self._cache.get(BindRequest, pod.key), is_wanted)
+                result = WriteResult.DONE if is_there else WriteResult.DROPPED
+            except ApiError as error:
+                line.warning("could not write a BindRequest", error=str(error))
+                self._reports.refused(pod, str(error))
+                result = result_of(error)
+            if stored.is_in_doubt and await self._end_doubt(pod, wanted, stored, is_wanted):
+                result = WriteResult.DONE
+        if result is WriteResult.DONE:
+            line.info("decided", claims=[str(key) for key in assignment.claim_keys], extended=_devices(assignment))
+        return result
+
+    async def _end_doubt(
+        self, pod: Pod, wanted: BindRequest, stored: StoredRequest, is_wanted: Callable[[], bool]
+    ) -> bool:
+        """Revoke the writes without an answer before the pod's room is freed; return whether one has arrived."""
+
+        async def attempt() -> bool:
+            if not is_wanted():
+                return False
+            found = await stored.read()
+            is_bound = await revoke_late_writes(self._api, self._cache.get(Pod, pod.key) or pod, found, is_wanted)
+            return is_bound or (found is not None and _is_same_decision(found, wanted))
+
+        try:
+            return await retry(
+                attempt, DOUBTS, asyncio.sleep, failed=lambda *_: self._reports.ended(pod, WriteResult.UNSETTLED)
+            )
+        except ApiError as error:
+            self.revoke(pod)
+            _log.warning("could not revoke a BindRequest without an answer", pod=str(pod.key), error=str(error))
+            return False
+
+    async def _settle(self, member: Assignment, result: WriteResult, writes: _GroupWrites) -> WriteResult:
+        """Delete a request of an incomplete gang. If that fails, the binder gives it up after a while."""
+        if result is not WriteResult.DONE or not writes.is_incomplete:
+            return result
+        await self._delete(
+            member.pod, lambda found: found.spec.gang is not None and found.spec.gang.id == writes.gang_id
+        )
+        return WriteResult.DROPPED
+
+    async def _withdraw(self, promised: Assignment) -> None:
+        def is_meant(found: BindRequest) -> bool:
+            return found.spec.promise is not None and promised.promise in {None, found.spec.promise}
+
+        if not await self._delete(promised.pod, is_meant):
+            asyncio.get_running_loop().call_later(WITHDRAW_AGAIN_SECONDS, self.withdraw, promised)
+
+    async def _delete(self, pod: Pod, is_meant: Callable[[BindRequest], bool]) -> bool:
+        """Return whether this replica has nothing left to delete."""
+        try:
+            async with self._turns.at(pod.key):
+                if self._may_write():
+                    stored = StoredRequest(self._api, pod.key)
+                    await stored.delete_if(
+                        lambda found: found.pod_uid == pod.metadata.uid and is_meant(found), self._revoke_repeats
+                    )
+        except ApiError as error:
+            _log.warning("could not delete a BindRequest", bindrequest=str(pod.key), error=str(error))
+            return False
+        return True
+
+    async def _revoke_repeats(self, request: BindRequest) -> None:
+        """Revoke all but this request, before it is deleted. After a failure its removal brings that up again."""
+        if (pod := self._exposed_by(request)) is not None:
+            with suppress(ApiError):
+                await revoke_late_writes(self._api, pod, request, self._may_write)
+
+    async def _revoke(self, key: ObjectKey) -> None:
+        async with self._turns.at(key):
+            pod = self._unrevoked.get(key)
+            if pod is not None and self._is_wanted(pod):
+                seen = self._cache.get(BindRequest, key)
+                await revoke_late_writes(self._api, self._cache.get(Pod, key) or pod, seen, self._may_write)
+            if self._unrevoked.get(key) is pod:
+                self._unrevoked.pop(key, None)
+
+    def _exposed_by(self, request: BindRequest) -> Pod | None:
+        """Return the request's pod, if it still waits and would allow a repetition of the request."""
+        pod = self._cache.get(Pod, request.pod_key)
+        if pod is None or pod.metadata.uid != request.pod_uid or not self._is_wanted(pod):
+            return None
+        return pod if may_come_again(request, pod) else None
+
+    def _is_wanted(self, pod: Pod) -> bool:
+        """Whether the pod is still there to be bound, and this replica still the one to decide."""
+        current = self._cache.get(Pod, pod.key)
+        return (
+            self._may_write()
+            and current is not None
+            and current.metadata.uid == pod.metadata.uid
+            and not current.metadata.is_deleting
+            and not current.spec.node_name
+        )
+
+
+def _is_same_decision(found: BindRequest, wanted: BindRequest) -> bool:
+    def marks(one: BindRequest) -> tuple[object, ...]:
+        return one.pod_uid, pod_version(one), one.spec.selected_node, one.spec.promise, one.spec.gang
+
+    return found.phase != FAILED and marks(found) == marks(wanted)
+
+
+def _devices(assignment: Assignment) -> list[str]:
+    extended = assignment.extended
+    return [str(result.device_id) for result in extended.allocation.devices.results] if extended is not None else []

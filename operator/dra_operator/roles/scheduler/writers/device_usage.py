@@ -1,0 +1,137 @@
+"""Samples the devices in use, and keeps the DeviceUsage and its metric."""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+
+from dra_kube.api import Api
+from dra_kube.errors import ApiError, MissingError
+from dra_operator.api_resources import DEVICE_USAGES
+from dra_operator.logs import log
+from dra_operator.metrics import DEVICE_SECONDS
+from dra_operator.roles.scheduler.samplers.queues import SAMPLE_SECONDS
+from dra_operator.roles.scheduler.writers.holds import LAST_SECONDS
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.device_usage import RECORD_NAME, DeviceUsage, DeviceUsageStatus
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.queues.device_hours import Account, DevicesInUse, DeviceTimeMeter, account_of
+from dra_scheduling.wire import read_as, write
+
+WRITE_SECONDS = 10.0
+SECONDS_PER_ENTRY = 0.02
+"""A large record is written less often: each write is a whole copy in etcd."""
+
+_log = log("usage")
+
+
+class DeviceUsageSampler:
+    """Reads the devices in use on the scheduling thread, at intervals."""
+
+    def __init__(self, cluster: Cluster, deliver: Callable[[DevicesInUse, float], None]) -> None:
+        self._cluster, self._deliver = cluster, deliver
+        self._due = 0.0
+
+    def run(self, now: float) -> float:
+        """Deliver a sample if one is due, and return when to be called again. No statement may be open."""
+        if now >= self._due:
+            self._due = now + SAMPLE_SECONDS
+            try:
+                self._deliver(self._cluster.charges.in_use(), now)
+            except Exception as error:  # noqa: BLE001  scheduling goes on without a report
+                _log.error("the devices in use could not be read", exc_info=error)
+        return self._due
+
+
+class DeviceUsageWriter:
+    """Counts while this replica leads. Without the CRD only the metric is kept, and a restart begins it at 0."""
+
+    def __init__(self, api: Api, *, is_served: bool, may_write: Callable[[], bool], record: str = RECORD_NAME) -> None:
+        self._path, self._empty = DEVICE_USAGES.object_path(ObjectKey("", record)), DeviceUsage(ObjectMeta(name=record))
+        self._api, self._is_served, self._may_write = api, is_served, may_write
+        self._outdated = WorkQueue[str]("usage")
+        self._writing = asyncio.Lock()
+        self._sample: tuple[DevicesInUse, float] | None = None
+        self._meter: DeviceTimeMeter | None = None
+        self._written = self._empty
+        self._exported: dict[Account, float] = {}
+        self._due = self._last_use = 0.0
+        self._term = 0
+
+    async def run(self) -> None:
+        """Write until cancelled."""
+        if not self._is_served:
+            _log.warning("the CRD deviceusages.dra-scheduler.dev is not installed, so a restart loses all device hours")
+        await self._outdated.work(self._write)
+
+    def submit(self, in_use: DevicesInUse, now: float) -> None:
+        """Take a sample."""
+        if not self._may_write():
+            return
+        self._sample = in_use, now
+        if self._meter is not None:
+            self._meter.sample(in_use, now)
+        if in_use:
+            self._last_use = now
+        if now >= self._due and self._last_use >= seconds_of(self._written.status.until):
+            self._due = now + max(WRITE_SECONDS, SECONDS_PER_ENTRY * len(self._written.status.entries))
+            self._outdated.add(RECORD_NAME)
+
+    def leadership_changed(self) -> None:
+        """Forget the totals, since another replica may add to them."""
+        self._term += 1
+        self._sample, self._meter, self._written, self._due = None, None, self._empty, 0.0
+        self._export(DeviceUsageStatus())
+
+    async def finish(self, seconds: float) -> None:
+        """Write what was counted since the last write, if that takes only a short time."""
+        with suppress(TimeoutError, ApiError):
+            async with asyncio.timeout(min(seconds, LAST_SECONDS)):
+                await self._write(RECORD_NAME)
+
+    async def _write(self, _: str) -> None:
+        async with self._writing:
+            term = self._term
+            if self._sample is None or not self._may_write():
+                return
+            # Not from the cache, which may lack the last write of the previous leader.
+            stored = await self._get() if self._is_served else self._written
+            if term != self._term or not self._may_write():
+                return
+            record = DeviceUsage(stored.metadata, self._meter_for(stored, self._sample).status())
+            if self._is_served and record.status.entries != stored.status.entries:
+                record = await self._put(record)
+            if term == self._term:
+                self._written = record
+                # Only what is stored: a counter that fell after a crash would look like a reset.
+                self._export(record.status)
+
+    def _meter_for(self, stored: DeviceUsage, sample: tuple[DevicesInUse, float]) -> DeviceTimeMeter:
+        known = self._written.metadata.uid
+        if self._meter is None or stored.metadata.uid not in {known, ""}:
+            # Also a record that was restored from a backup, or created by a write whose answer was lost.
+            self._meter, self._written = DeviceTimeMeter(stored.status, *sample), stored
+        elif known and not stored.metadata.uid:
+            self._meter.start_after(self._written.status)
+            self._written = stored
+        return self._meter
+
+    async def _get(self) -> DeviceUsage:
+        try:
+            return read_as(DeviceUsage, await self._api.request("GET", self._path))
+        except MissingError:
+            return self._empty
+
+    async def _put(self, record: DeviceUsage) -> DeviceUsage:
+        method, path = ("PUT", self._path) if record.metadata.uid else ("POST", DEVICE_USAGES.path)
+        return read_as(DeviceUsage, await self._api.request(method, path, write(record)))
+
+    def _export(self, status: DeviceUsageStatus) -> None:
+        before, self._exported = self._exported, {account_of(one): one.device_seconds for one in status.entries}
+        for account in [one for one, seconds in before.items() if self._exported.get(one, -1) < seconds]:
+            DEVICE_SECONDS.remove(*account)
+            del before[account]
+        for account, seconds in self._exported.items():
+            DEVICE_SECONDS.labels(*account).inc(seconds - before.get(account, 0.0))

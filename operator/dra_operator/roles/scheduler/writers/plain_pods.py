@@ -1,0 +1,122 @@
+"""Binds plain pods from the scheduler's own process, with the binder package's `DirectBind`."""
+
+import asyncio
+from collections.abc import Callable
+from functools import partial
+
+from dra_binder.outcomes import GiveUp, Gone
+from dra_binder.plain_pods import DirectBind, DirectPorts, is_as_decided
+from dra_binder.plan import Bound
+from dra_binder.ports import PodBindings
+from dra_binder.settings import limit_of
+from dra_operator.api.events import Recorder, bind_failed, scheduled
+from dra_operator.concurrency import Slot, Slots
+from dra_operator.logs import log
+from dra_operator.metrics import BIND_SECONDS, BINDS
+from dra_operator.roles.scheduler.writers.bindrequests import Reports
+from dra_operator.settings import BindRequestsMode, Settings
+from dra_operator.watch.cache import Cache
+from dra_scheduling.cycle.decisions import BindGroup
+from dra_scheduling.cycle.events import WriteResult
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.assignments import Assignment
+
+_log = log("bindings")
+
+
+class PlainPodBinder:
+    """Runs one task for each pod; `DRA_BIND_CONCURRENCY` of them talk to the API server at a time."""
+
+    def __init__(
+        self, settings: Settings, pods: PodBindings, cache: Cache, recorder: Recorder, reports: Reports
+    ) -> None:
+        self._mode = settings.bind_requests
+        self._attempts = limit_of(settings.backoff_limit)
+        self._slots = Slots(settings.bind_concurrency)
+        self._pods = pods
+        self._cache = cache
+        self._recorder = recorder
+        self._reports = reports
+        self._waiting: asyncio.Queue[tuple[Assignment, Callable[[], bool]]] = asyncio.Queue()
+        self._is_stopping = False
+
+    def takes(self, group: BindGroup) -> bool:
+        """Whether the group is one plain pod. A pod that has a BindRequest already gets its next decision there."""
+        if self._mode is BindRequestsMode.ALL or len(group.members) != 1:
+            return False
+        (assignment,) = group.members
+        return assignment.is_plain and self._cache.get(BindRequest, assignment.pod.key) is None
+
+    def submit(self, assignment: Assignment, may_write: Callable[[], bool]) -> None:
+        """Bind the pod soon, as long as `may_write` holds."""
+        self._waiting.put_nowait((assignment, may_write))
+
+    async def run(self) -> None:
+        """Bind what is submitted, until cancelled."""
+        async with asyncio.TaskGroup() as binds:
+            while True:
+                binds.create_task(self._bind(*await self._waiting.get()))
+
+    async def finish(self, seconds: float) -> bool:
+        """Begin no more binds; return whether those under way ended within so many seconds."""
+        self._is_stopping = True
+        try:
+            async with asyncio.timeout(seconds):
+                await self._waiting.join()
+        except TimeoutError:
+            return False
+        return True
+
+    async def _bind(self, assignment: Assignment, may_write: Callable[[], bool]) -> None:
+        async with self._slots.taken() as slot:
+            with BIND_SECONDS.time():
+                end = await self._carry_out(assignment, may_write, slot)
+        self._reports.ended(assignment.pod, self._report(assignment, end))
+        self._waiting.task_done()
+
+    async def _carry_out(
+        self, assignment: Assignment, may_write: Callable[[], bool], slot: Slot
+    ) -> Bound | GiveUp | Gone:
+        if self._is_stopping:
+            return Gone("the scheduler is stopping")
+        pod = self._cache.get(Pod, assignment.pod.key)
+        if pod is None or not is_as_decided(pod, assignment.pod):
+            return Gone("the pod has changed since it was scheduled")
+        if not self._has_node(assignment):
+            return Gone("the node no longer exists")
+        unsettled = partial(self._unsettled, assignment)
+        ports = DirectPorts(pods=self._pods, sleep=slot.sleep, may_write=may_write, unsettled=unsettled)
+        return await DirectBind(ports, pod, assignment.node, assignment.queue).run(self._attempts)
+
+    def _has_node(self, assignment: Assignment) -> bool:
+        return self._cache.get(Node, ObjectKey("", assignment.node)) is not None
+
+    def _report(self, assignment: Assignment, end: Bound | GiveUp | Gone) -> WriteResult:
+        pod = assignment.pod
+        match end:
+            case Bound(node):
+                BINDS.labels("bound").inc()
+                _log.info("bound", pod=str(pod.key), node=node)
+                if node == assignment.node:
+                    self._recorder.tell(scheduled(pod, node))
+                return WriteResult.DONE
+            case GiveUp():
+                BINDS.labels("failed").inc()
+                self._show_failure(assignment, end.reason)
+                return WriteResult.REFUSED
+            case Gone():
+                BINDS.labels("gone").inc()
+                _log.debug("dropped a decision", pod=str(pod.key), node=assignment.node, reason=end.reason)
+                return WriteResult.DROPPED
+
+    def _unsettled(self, assignment: Assignment, reason: str) -> None:
+        self._show_failure(assignment, reason)
+        self._reports.ended(assignment.pod, WriteResult.UNSETTLED)
+
+    def _show_failure(self, assignment: Assignment, reason: str) -> None:
+        _log.warning("bind failed", pod=str(assignment.pod.key), node=assignment.node, reason=reason)
+        event = bind_failed(assignment.pod, assignment.node, reason)
+        self._recorder.tell(event)
+        self._reports.refused(assignment.pod, event.message)

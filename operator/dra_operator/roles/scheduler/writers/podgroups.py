@@ -1,0 +1,223 @@
+"""Writes status and Events of PodGroups, ours and Kubernetes' own, evicts stale gangs and has claims released."""
+
+import asyncio
+from collections.abc import Callable, Coroutine, Iterable, Sequence
+
+from msgspec.structs import replace
+
+from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
+from dra_kube.errors import ApiError, ConflictError, MissingError
+from dra_kube.resources import Resource
+from dra_operator.api.events import EventMessage, EventType, Regarding, evicted
+from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api_resources import PODS
+from dra_operator.host import wall_time
+from dra_operator.metrics import EVICTIONS
+from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
+from dra_operator.roles.scheduler.writers.unread_groups import UnreadGroups
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.decisions import PodCondition, ReleaseRequest, StaleGang
+from dra_scheduling.cycle.status.group_status import (
+    INCOMPLETE,
+    PASSING_REASONS,
+    SCHEDULED,
+    GroupReport,
+    kubernetes_conditions,
+    pod_group_status,
+)
+from dra_scheduling.cycle.status.queue_positions import RESERVED, UNRESERVED
+from dra_scheduling.jobs.failed_starts import NEVER_READY
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
+from dra_scheduling.jobs.members.reached_minimums import REACHED
+from dra_scheduling.jobs.staleness import STALE
+from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.eviction_events import FAULTY_EVICTED, PREEMPTED, STALE_EVICTED, UNREADY_EVICTED
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import (
+    CompositePodGroup,
+    KubernetesGroup,
+    KubernetesPodGroup,
+)
+from dra_scheduling.model.metadata.claim_releases import RELEASE_REQUESTED, releases_text
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.wire import key_of, write, write_value
+
+PASSING_SECONDS = 5.0
+"""A state that every gang passes through is written only if it lasts this long."""
+REWRITE_SECONDS = 10.0
+"""New figures under the same reason wait this long."""
+WRITERS = 4
+"""Several, because the API server takes seconds over one group with thousands of subgroups."""
+EVICTORS = 4
+UNANNOUNCED = frozenset({REACHED, UNRESERVED, *PASSING_REASONS}) - {INCOMPLETE}
+EVENT_REASONS = {STALE: STALE_EVICTED, NEVER_READY: UNREADY_EVICTED, DEVICE_FAULT: FAULTY_EVICTED}
+"""By the reason of an eviction, that of its Events."""
+Group = PodGroup | KubernetesGroup
+
+
+class GroupWriter:
+    """Brings each group up to its latest report. `served` has the kinds of groups in the versions that are watched."""
+
+    def __init__(
+        self,
+        api: Api,
+        cache: Cache,
+        tell: Callable[[EventMessage], None],
+        *,
+        served: Iterable[Resource],
+        may_write: Callable[[], bool],
+    ) -> None:
+        self._api, self._cache, self._tell, self._may_write = api, cache, tell, may_write
+        self._served = {one.kind: one for one in served}
+        self._unread = UnreadGroups(api, may_write)
+        self._reports: dict[JobKey, GroupReport] = {}
+        self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
+        # Apart, so that no job waits for the status of the thousands of groups below a CompositePodGroup.
+        self._outdated_children: WorkQueue[JobKey] = WorkQueue("groups")
+        self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
+        self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
+        self._releases: dict[ObjectKey, ReleaseRequest] = {}
+        self._unrequested: WorkQueue[ObjectKey] = WorkQueue("groups")
+
+    def jobs(self) -> list[Coroutine[None, None, None]]:
+        """Return what is to run until it is cancelled."""
+        return [
+            self._unread.run(),
+            *(self._outdated.work(self._write) for _ in range(WRITERS)),
+            *(self._outdated_children.work(self._write) for _ in range(WRITERS)),
+            self._unrequested.work(self._request_release),
+            *(self._evictions.work(self._evict) for _ in range(EVICTORS)),
+        ]
+
+    def submit(self, reports: Sequence[tuple[JobKey, GroupReport | None]]) -> None:
+        """Take the latest reports; None forgets a group."""
+        for key, report in reports:
+            before = self._reports.pop(key, None)
+            if report is None:
+                self._outdated.forget(key)
+                self._outdated_children.forget(key)
+            else:
+                self._reports[key] = report
+                if report != before:
+                    self._queue_of(key).add_in(key, _patience(before, report))
+
+    def refused(self, conditions: Iterable[PodCondition]) -> None:
+        """Take note of pods that wait, for the sake of groups that no watch shows."""
+        if KubernetesPodGroup not in self._served:
+            self._unread.decided(conditions)
+
+    def take_over(self) -> None:
+        """Write what the last leader has left unwritten, once this one has had time to decide."""
+        for key in self._reports:
+            self._queue_of(key).add_in(key, PASSING_SECONDS)
+
+    def evict(self, gangs: Iterable[StaleGang]) -> None:
+        """Try once to evict each pod. The scheduler decides anew about those that stay."""
+        for gang in gangs:
+            for pod in gang.pods:
+                self._stale[pod.key] = (pod, gang)
+                self._evictions.add(pod.key)
+
+    def request_releases(self, requests: Iterable[ReleaseRequest]) -> None:
+        """Try once to pass each on to the binder. The scheduler repeats those that are still needed."""
+        for one in requests:
+            self._releases[one.pod.key] = one
+            self._unrequested.add(one.pod.key)
+
+    async def _request_release(self, key: ObjectKey) -> None:
+        request = self._releases.pop(key, None)
+        if request is not None and self._may_write():
+            condition = {"type": RELEASE_REQUESTED, "status": "True", "message": releases_text(request.claims)}
+            patch = {"metadata": {"uid": request.pod.metadata.uid}, "status": {"conditions": [condition]}}
+            await self._api.request("PATCH", PODS.object_path(key, "status"), patch, content_type=STRATEGIC_PATCH)
+
+    def _group(self, key: JobKey) -> Group | None:
+        name = ObjectKey(key.namespace, key.name)
+        if key.kind == COMPOSITE_GROUP:
+            return self._cache.get(CompositePodGroup, name)
+        return self._cache.get(PodGroup, name) if key.kind == POD_GROUP else self._cache.get(KubernetesPodGroup, name)
+
+    def _queue_of(self, key: JobKey) -> WorkQueue[JobKey]:
+        group = self._group(key)
+        is_child = isinstance(group, KubernetesGroup) and group.spec.parent_composite_pod_group_name
+        return self._outdated_children if is_child else self._outdated
+
+    async def _write(self, key: JobKey) -> None:
+        report, group, now = self._reports.get(key), self._group(key), time_of(wall_time())
+        if report is None or group is None or group.metadata.uid != report.uid or not self._may_write():
+            return
+        resource = self._served[type(group)]
+        path = resource.object_path(key_of(group), "status")
+        if isinstance(group, PodGroup):
+            status = pod_group_status(report, group.status, now)
+            # Older CRDs drop `line`, and the condition InLine says the same.
+            if group.status in (status, replace(status, line=None)):
+                return
+            conditions = status.conditions
+            await self._api.request("PUT", path, write(replace(group, status=status)))
+        else:
+            conditions = kubernetes_conditions(report, group.status, resource.version, now)
+            if conditions == group.status.conditions:
+                return
+            version = {"resourceVersion": group.metadata.resource_version}
+            patch = {"metadata": version, "status": {"conditions": list(map(write_value, conditions))}}
+            await self._api.request("PATCH", path, patch, content_type=MERGE_PATCH)
+        self._announce(group, conditions)
+        await asyncio.sleep(WRITERS * WRITE_PAUSE)
+
+    def _announce(self, group: Group, conditions: Iterable[Condition]) -> None:
+        """Record an Event for each new reason or fault. A group that starts without having waited gets none."""
+        fault = condition_of(group.status.conditions, DEVICE_FAULT)
+        before = {one.type: one.reason for one in group.status.conditions}
+        for one in conditions:
+            is_other_fault = fault is not None and one.type == DEVICE_FAULT and one.message != fault.message
+            if (one.reason == before.get(one.type, SCHEDULED) and not is_other_fault) or one.reason in UNANNOUNCED:
+                continue
+            severity = EventType.NORMAL if one.reason in {SCHEDULED, "Nominated", RESERVED} else EventType.WARNING
+            self._event(group, severity, one.reason, one.message)
+
+    async def _evict(self, key: ObjectKey) -> None:
+        if key not in self._stale:
+            return
+        pod, gang = self._stale.pop(key)
+        if not self._may_write():
+            return
+        try:
+            await KubeEvictions(self._api).evict(pod)
+        except (MissingError, ConflictError):
+            return
+        except ApiError as error:
+            reason, message = "EvictionFailed", f"{gang.message}; {error}"
+        else:
+            reason = PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.reason, gang.reason)
+            message = gang.message
+            EVICTIONS.labels(gang.reason).inc()
+        self._tell(evicted(pod, EventType.WARNING, reason, message))
+        if pod is gang.pods[0] and (group := self._group(gang.job)) is not None:
+            self._event(group, EventType.WARNING, reason, message)
+
+    def _event(self, value: Group, severity: EventType, reason: str, message: str) -> None:
+        regarding = Regarding.of(value)
+        if isinstance(value, KubernetesPodGroup):
+            regarding = replace(regarding, api_version=self._served[KubernetesPodGroup].api_version)
+        self._tell(EventMessage(regarding=regarding, severity=severity, reason=reason, message=message))
+
+
+def _patience(before: GroupReport | None, report: GroupReport) -> float:
+    """Return for how many seconds the write of a changed report may wait."""
+    if before is not None and (before.stale, before.disruption) != (report.stale, report.disruption):
+        return 0.0
+    if report.fault != (None if before is None else before.fault):
+        return 0.0
+    if before is not None and before.reached not in {None, report.reached}:
+        return 0.0
+    if report.scheduled.reason in PASSING_REASONS:
+        return PASSING_SECONDS
+    if before is None or before.scheduled.reason != report.scheduled.reason:
+        return 0.0
+    # Places are throttled where they are worked out.
+    return REWRITE_SECONDS if before.line == report.line else 0.0

@@ -1,0 +1,113 @@
+"""Writes the status of Queues, their Events, and the usage record."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+
+from msgspec.structs import replace
+
+from dra_kube.api import Api
+from dra_kube.retry import Sleep
+from dra_operator.api.events import EventMessage, EventType, Regarding
+from dra_operator.api_resources import BY_KIND
+from dra_operator.roles.scheduler.samplers.queues import QueueSample
+from dra_operator.watch.cache import Cache
+from dra_operator.watch.workqueue import WorkQueue
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.model.conditions import condition_of
+from dra_scheduling.model.crds.queues import USAGE_NAME, Queue, QueueStatus, QueueUsage
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.queues.queue_status import OVER_QUOTA, VALID, QueueFigures, queue_status
+from dra_scheduling.queues.usage_decay import UsageMeter
+from dra_scheduling.wire import key_of, write
+
+WRITE_PAUSE = 0.05
+"""Seconds between two writes: the status of thousands of queues must not crowd out binds."""
+NO_SAMPLE = QueueSample(0.0, {}, {})
+
+
+class QueueWriter:
+    """Brings the API up to the latest sample, one object at a time, the longest outdated first."""
+
+    def __init__(
+        self,
+        api: Api,
+        cache: Cache,
+        tell: Callable[[EventMessage], None],
+        *,
+        may_write: Callable[[], bool],
+        sleep: Sleep = asyncio.sleep,
+        record: str = USAGE_NAME,
+    ) -> None:
+        self._record = record
+        self._api, self._cache, self._tell = api, cache, tell
+        self._may_write, self._sleep = may_write, sleep
+        self._sample = NO_SAMPLE
+        self._outdated = WorkQueue[str]("queues")
+        # Apart, so that the record does not wait for the status of thousands of queues.
+        self._usage = WorkQueue[str]("queues")
+        self._written: dict[str, tuple[str, QueueFigures]] = {}
+        """By name, the UID and the figures. The stored status is no guide: KAI's CRD prunes `fairShare` from it."""
+        self._meter: UsageMeter | None = None
+
+    def jobs(self) -> list[Coroutine[None, None, None]]:
+        """Return what is to run until it is cancelled."""
+        return [self._outdated.work(self._write_status), self._usage.work(self._record_usage)]
+
+    def submit(self, sample: QueueSample) -> None:
+        """Take a sample; it replaces one that is not written yet."""
+        if self._is_leading():
+            before, self._sample = self._sample.queues, sample
+            self._usage.add(self._record)
+            for name in {**before, **sample.queues}:
+                if before.get(name) is not sample.queues.get(name):
+                    self._outdated.add(name)
+
+    def _is_leading(self) -> bool:
+        """Whether this replica may write. If not it forgets everything: another one writes and meters meanwhile."""
+        if self._may_write():
+            return True
+        self._sample, self._written, self._meter = NO_SAMPLE, {}, None
+        return False
+
+    async def _write_status(self, name: str) -> None:
+        # Thousands of queues that need no write must not hold up the event loop.
+        await asyncio.sleep(0)
+        queue, figures = self._cache.get(Queue, ObjectKey("", name)), self._sample.queues.get(name)
+        written = self._written.pop(name, None)
+        if queue is None or figures is None or not self._is_leading():
+            return
+        if written != (queue.metadata.uid, figures):
+            status = queue_status(figures, queue.status, time_of(self._sample.time))
+            if status != queue.status:
+                await self._put(replace(queue, status=status))
+                self._announce(queue, status)
+        self._written[name] = (queue.metadata.uid, figures)
+
+    def _announce(self, queue: Queue, status: QueueStatus) -> None:
+        """Record an Event for each condition whose reason has changed. A new queue that is fine gets none."""
+        for kind, usual, text in ((VALID, VALID, "is valid"), (OVER_QUOTA, "WithinQuota", "is within its quota")):
+            before, now = condition_of(queue.status.conditions, kind), condition_of(status.conditions, kind)
+            if now is not None and now.reason != (before.reason if before else usual):
+                severity = EventType.WARNING if kind == VALID and now.reason != usual else EventType.NORMAL
+                message = now.message or f"Queue {queue.name} {text} again"
+                self._tell(
+                    EventMessage(regarding=Regarding.of(queue), severity=severity, reason=now.reason, message=message)
+                )
+
+    async def _record_usage(self, name: str) -> None:
+        record, sample = self._cache.get(QueueUsage, ObjectKey("", name)), self._sample
+        if record is None or sample is NO_SAMPLE or not self._is_leading():
+            self._meter = None
+            return
+        meter = self._meter = self._meter or UsageMeter(sample.time)
+        meter.sample(sample.total, {one.name: one.allocated for one in sample.queues.values()}, sample.time)
+        if meter.is_due(record):
+            await self._put(replace(record, status=meter.folded_into(record)))
+            meter.written()
+
+    async def _put(self, value: Queue | QueueUsage) -> None:
+        """Replace the status, unless the object has changed since it was read."""
+        try:
+            await self._api.request("PUT", BY_KIND[type(value)].object_path(key_of(value), "status"), write(value))
+        finally:
+            await self._sleep(WRITE_PAUSE)

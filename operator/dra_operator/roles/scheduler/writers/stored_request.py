@@ -1,0 +1,154 @@
+"""The one BindRequest of a pod on the API server: created, replaced by the next decision, or deleted."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from itertools import count
+
+from msgspec.structs import replace
+
+from dra_kube.api import Api, Json
+from dra_kube.errors import ApiError, ConflictError, MissingError, UnclearError
+from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.api_resources import BIND_REQUESTS
+from dra_operator.logs import log
+from dra_scheduling.model.crds.bindrequests import FAILED, BindRequest
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import kept_queue, with_kept_queue
+from dra_scheduling.model.metadata.revocations import pod_version, with_pod_version
+from dra_scheduling.wire import InvalidObjectError, read_as, write
+from dra_scheduling.wire.carried_fields import with_carried_decision
+
+WRITES = RetryPolicy(attempts=5, backoff=Backoff(0.4, 3.2), at_once=(ConflictError, MissingError))
+ESSENTIAL_FIELDS = {
+    "promise": "promise",
+    "gang": "gang",
+    "group_claims": "groupClaims",
+    "extended_resource_claim_allocation": "extendedResourceClaimAllocation",
+    "volume_bindings": "volumeBindings",
+    "node_allocatable_resource_claim_statuses": "nodeAllocatableResourceClaimStatuses",
+}
+"""What other CRDs prune, and a decision cannot do without: the names in the model and in the API."""
+
+_log = log("bindrequests")
+
+
+class InstalledCrd:
+    """What the answers of the API server have shown of the BindRequest CRD."""
+
+    __slots__ = ("may_prune",)
+
+    def __init__(self) -> None:
+        self.may_prune = True
+        """False while it is known to be ours. Until then, an annotation repeats what KAI's would prune."""
+
+
+class StoredRequest:
+    """Writes with retries; every method raises `ApiError` in the end. `is_in_doubt` once a write got no answer."""
+
+    __slots__ = ("_api", "_crd", "_key", "is_in_doubt")
+
+    def __init__(self, api: Api, key: ObjectKey, crd: InstalledCrd | None = None) -> None:
+        self._api = api
+        self._crd = crd or InstalledCrd()
+        self._key = key
+        self.is_in_doubt = False
+
+    async def put(self, wanted: BindRequest, cached: BindRequest | None, is_wanted: Callable[[], bool]) -> bool:
+        """Return whether a living BindRequest for the pod is there in the end, of the same gang if it has one.
+
+        After a conflict or an unclear answer the server's own object says what is to be done.
+        """
+        attempts = count()
+
+        async def attempt() -> bool:
+            return is_wanted() and await self._write_over(cached if next(attempts) == 0 else await self.read(), wanted)
+
+        def failed(error: ApiError, times: int) -> None:
+            _log.debug("the BindRequest was not written", bindrequest=str(self._key), error=str(error), attempt=times)
+
+        return await retry(attempt, WRITES, asyncio.sleep, failed=failed)
+
+    async def delete_if(
+        self, is_meant: Callable[[BindRequest], bool], first: Callable[[BindRequest], Awaitable[None]] | None = None
+    ) -> None:
+        """Delete the BindRequest, unless it holds another decision by now. `first` is called with it before."""
+
+        async def attempt() -> None:
+            found = await self.read()
+            if found is not None and is_meant(found):
+                if first is not None:
+                    await first(found)
+                await self._delete(found, resourceVersion=found.metadata.resource_version)
+
+        await retry(attempt, WRITES, asyncio.sleep)
+
+    async def _write_over(self, found: BindRequest | None, wanted: BindRequest) -> bool:
+        if found is not None and (found.pod_key, found.pod_uid) == (wanted.pod_key, wanted.pod_uid):
+            if found.metadata.is_deleting:
+                raise ConflictError("replace bindrequest", 409, reason="Conflict", message="it is being deleted")
+            if found.phase != FAILED and found.spec.promise is None:
+                # Another replica was faster, or an earlier request of ours was applied without an answer.
+                return wanted.spec.gang in {None, found.spec.gang} and wanted.spec.promise is None
+            if self.is_in_doubt and wanted.spec.promise is not None and found.spec.promise == wanted.spec.promise:
+                return True
+            # A CRD without podUID has no observedGeneration either: the old status would count for the new decision.
+            if found.spec.pod_uid:
+                await self._send("PUT", BIND_REQUESTS.object_path(self._key), _successor(found, wanted))
+                return True
+        if found is not None:
+            await self._delete(found)
+        await self._send("POST", BIND_REQUESTS.collection_path(self._key.namespace), wanted)
+        return True
+
+    async def _send(self, method: str, path: str, request: BindRequest) -> None:
+        body = with_carried_decision(write(request)) if self._crd.may_prune else write(request)
+        try:
+            answer = await self._api.request(method, path, body)
+        except UnclearError:
+            self.is_in_doubt = True
+            raise
+        # KAI's CRDs have no podUID.
+        self._crd.may_prune = not answer.get("spec", {}).get("podUID")
+        sent = [field for field in ESSENTIAL_FIELDS if getattr(request.spec, field)]
+        if not sent:
+            return
+        stored = self._decode(answer)
+        lost = ", ".join(f"spec.{ESSENTIAL_FIELDS[field]}" for field in sent if not getattr(stored.spec, field))
+        if lost:
+            await self._delete(stored)
+            message = f"the API server dropped {lost}; apply the BindRequest CRD of this release"
+            raise ApiError(f"store bindrequest {self._key}", 0, reason="FieldPruned", message=message)
+
+    async def read(self) -> BindRequest | None:
+        """Return the BindRequest as the server holds it now, in one attempt."""
+        try:
+            return self._decode(await self._api.request("GET", BIND_REQUESTS.object_path(self._key)))
+        except MissingError:
+            return None
+
+    def _decode(self, answer: Json) -> BindRequest:
+        try:
+            return read_as(BindRequest, answer)
+        except InvalidObjectError as error:
+            raise ApiError(f"use bindrequest {self._key}", 0, reason="Invalid", message=str(error)) from error
+
+    async def _delete(self, found: BindRequest, **preconditions: str) -> None:
+        options: Json = {"preconditions": {"uid": found.metadata.uid, **preconditions}}
+        with suppress(MissingError):
+            await self._api.request("DELETE", BIND_REQUESTS.object_path(self._key), options)
+
+
+def _successor(found: BindRequest, wanted: BindRequest) -> BindRequest:
+    """Return the object with the new decision; what other people put on it stays.
+
+    The status of a failure counts until the generation changes, which it would not if only the same were decided again.
+    """
+    spec = replace(wanted.spec, decision=found.spec.decision + 1)
+    metadata = replace(
+        found.metadata,
+        labels={**found.metadata.labels, **wanted.metadata.labels},
+        owner_references=wanted.metadata.owner_references,
+    )
+    successor = with_kept_queue(BindRequest(metadata=metadata, spec=spec), kept_queue(wanted))
+    return with_pod_version(successor, pod_version(wanted))

@@ -1,0 +1,155 @@
+"""The words of the command line: which commands there are, and how they are parsed."""
+
+import argparse
+import sys
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from dra_cli.commands import cluster_commands, file_commands, own_commands, setup_commands
+from dra_cli.commands.command import Command, add_connection
+from dra_cli.sources.scheduler_flags import add_gpu, topology_args_of
+
+__all__ = ["ALL_COMMANDS", "add_gpu", "command_parsers", "parser", "topology_args_of"]
+
+ALL_COMMANDS = (
+    file_commands.SIMULATE,
+    file_commands.CHECK,
+    file_commands.REPLAY,
+    cluster_commands.EXPLAIN,
+    cluster_commands.DEVICES,
+    cluster_commands.CLAIMS,
+    cluster_commands.QUEUES,
+    cluster_commands.GANGS,
+    cluster_commands.NODECLAIMS,
+    cluster_commands.UI,
+    cluster_commands.INSTANCETYPE,
+    cluster_commands.DUMP,
+    setup_commands.INSTALL,
+    setup_commands.UNINSTALL,
+    setup_commands.DOCTOR,
+    own_commands.COMPLETION,
+    own_commands.VERSION,
+)
+LATER_FLAGS = (
+    {"--example", "--filename", "--kubeconfig", "--now", "--selector", "--watch", "--all-namespaces"},
+    {"--compare", "--checkpoint", "--annotate-checkpoints", "--date-order", "--decimal", "--device-class"}
+    | {"--gpus-per-pod", "--keep-pods", "--launch-time", "--limit", "--disruption-interval"},
+    {"--shard", "--shard-label"},
+)
+"""Flags in the order of their releases. An abbreviation keeps its meaning: `--s` still is `--scheduler-name`."""
+_RELEASE_OF = {flag: number for number, flags in enumerate(LATER_FLAGS, 1) for flag in flags}
+EPILOG = """\
+Flags may also stand before the command, as in `%(prog)s --context prod -n team-a claims`.
+`%(prog)s COMMAND --help` describes a command, with examples.
+"""
+
+
+class _Version(argparse.Action):
+    def __call__(
+        self,
+        parser: argparse.ArgumentParser,
+        namespace: argparse.Namespace,  # noqa: ARG002 - argparse's signature
+        values: str | Sequence[object] | None,  # noqa: ARG002 - argparse's signature
+        option_string: str | None = None,  # noqa: ARG002 - argparse's signature
+    ) -> None:
+        sys.stdout.write(own_commands.version_text(parser.prog))
+        parser.exit()
+
+
+class _CommandParser(argparse.ArgumentParser):
+    """Parses the words of one command. As with kubectl, flags may stand between the positional ones."""
+
+    command: Command
+
+    def parse_known_args(self, args: Iterable[str] | None = None, namespace: Any = None) -> tuple[Any, list[str]]:  # noqa: ANN401 - argparse's signature
+        arguments, left = super().parse_known_args(None if args is None else list(args), namespace)
+        if hasattr(arguments, "words"):
+            flags = [word for word in left if word.startswith("-") and word != "-"]
+            arguments.words, left = [*arguments.words, *(word for word in left if word not in flags)], flags
+        if left:
+            self.error(f"unrecognized arguments: {' '.join(left)}")
+        try:
+            if self.command.settle is not None:
+                self.command.settle(arguments)
+        except ValueError as error:
+            self.error(str(error))
+        return arguments, left
+
+    def _get_option_tuples(self, option_string: str) -> list[Any]:
+        found = super()._get_option_tuples(option_string)
+        oldest = min((_RELEASE_OF.get(one[1], 0) for one in found), default=0)
+        return [one for one in found if _RELEASE_OF.get(one[1], 0) == oldest]
+
+
+class _ProgramParser(argparse.ArgumentParser):
+    """Hands the flags that stand before the command to the command."""
+
+    commands: dict[str, argparse.ArgumentParser]
+
+    def parse_known_args(self, args: Iterable[str] | None = None, namespace: Any = None) -> tuple[Any, list[str]]:  # noqa: ANN401 - argparse's signature
+        words = sys.argv[1:] if args is None else list(args)
+        at = command_position(words, self.commands.values())
+        if at < len(words) and not {"-h", "--help", "--version"} & set(words[:at]):
+            words = [words[at], *words[:at], *words[at + 1 :]]
+        return super().parse_known_args(words, namespace)
+
+
+def actions_of(command: argparse.ArgumentParser) -> Sequence[argparse.Action]:
+    """Return the flags and positional words of a parser."""
+    return command._actions  # noqa: SLF001 - argparse has no other way to them
+
+
+def command_position(words: Sequence[str], commands: Iterable[argparse.ArgumentParser]) -> int:
+    """Return the index of the first word that is neither a flag nor the value of one, or an index past the end."""
+    valued = {
+        flag for one in commands for action in actions_of(one) if action.nargs != 0 for flag in action.option_strings
+    }
+    at = 0
+    while at < len(words) and words[at].startswith("-"):
+        at += 2 if words[at] in valued else 1
+    return at
+
+
+def parser(program: str) -> argparse.ArgumentParser:
+    """Return the parser of the whole command line."""
+    return _program_parser(program)
+
+
+def command_parsers(program: str) -> dict[str, argparse.ArgumentParser]:
+    """Return the parser of each command by its name."""
+    return _program_parser(program).commands
+
+
+def _program_parser(program: str) -> _ProgramParser:
+    top = _ProgramParser(
+        prog=program,
+        description="Simulates dra-scheduler on files, checks manifests, and inspects a live cluster.",
+        epilog=EPILOG,
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    top.add_argument("--version", action=_Version, nargs=0, help="show the version and exit")
+    add_connection(top)
+    top.set_defaults(program=program)
+    top.commands = {}
+    commands = top.add_subparsers(dest="command", required=True, metavar="COMMAND", parser_class=_CommandParser)
+    for command in ALL_COMMANDS:
+        top.commands[command.name] = own = commands.add_parser(
+            command.name,
+            help=command.summary,
+            description=command.description,
+            epilog=_epilog(command),
+            formatter_class=argparse.RawDescriptionHelpFormatter,
+        )
+        own.command = command
+        if command.add_arguments is not None:
+            command.add_arguments(own)
+        add_connection(own)
+        if not any("-n" in action.option_strings for action in actions_of(own)):
+            # An alias may hold -n, too.
+            own.add_argument("-n", "--namespace", help=argparse.SUPPRESS)
+    return top
+
+
+def _epilog(command: Command) -> str:
+    examples = "\n".join(f"  # {comment}\n  {line}" for comment, line in command.examples)
+    return f"examples:\n{examples}\n\n{command.notes}"

@@ -1,0 +1,216 @@
+"""All checks over a world, each finding with its file and object."""
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+
+from dra_cli.commands.check.classes import class_remarks
+from dra_cli.commands.check.empty_cluster import EmptyCluster
+from dra_cli.commands.check.faulty_devices import fault_remarks
+from dra_cli.commands.check.findings import Finding, Remark, Remarks, Severity
+from dra_cli.commands.check.fitting import Fitting
+from dra_cli.commands.check.group_objects import GroupChecks
+from dra_cli.commands.check.job_metadata import metadata_remarks, priority_class_remarks
+from dra_cli.commands.check.offer import OfferedDevices
+from dra_cli.commands.check.pods import CONTAINERS, Surroundings, pod_remarks
+from dra_cli.commands.check.pools import pool_remarks
+from dra_cli.commands.check.produced_nodes import ProducedNodes
+from dra_cli.commands.check.queue_objects import QueueChecks
+from dra_cli.commands.check.requests import Input, claim_remarks
+from dra_cli.commands.check.slices import slice_remarks
+from dra_cli.commands.check.storage_objects import StorageChecks
+from dra_cli.commands.check.supply import Supply
+from dra_cli.commands.check.taintrules import devices_of, rule_remarks
+from dra_cli.commands.check.topology_terms import TopologyChecks
+from dra_cli.commands.check.uncharged import uncharged_remarks
+from dra_cli.emulation.loaded_manifests import ManifestSubject, World, subject_of
+from dra_cli.emulation.workload_controllers import Workload
+from dra_cli.manifests.api_validation.request_fields import claim_faults
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.charges.unlisted_classes import unlisted_classes
+from dra_scheduling.extended_resources.class_index import ClassIndex
+from dra_scheduling.extended_resources.device_plugin_or_dra import extended_names
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimSpec, ResourceClaimTemplate
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.device_taint_rules import DeviceTaintRule
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import volume_claims
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.topology.pod_terms import terms_of
+from dra_scheduling.wire import KubernetesObject
+
+
+def check(world: World, features: Features = DEFAULT_FEATURES) -> tuple[Finding, ...]:
+    """Return what is wrong or suspicious, by file; what no file holds (a claim made from a template) is left out."""
+    found = {
+        Finding(
+            file=world.files[subject],
+            object=str(subject),
+            path=remark.path,
+            severity=remark.severity,
+            message=" ".join(remark.message.split()),
+        )
+        for subject, remark in _Checks(world, features).remarks()
+    }
+    unknown = {
+        Finding(
+            file=world.files[one.subject],
+            object=str(one.subject),
+            path=one.path,
+            # Karpenter's and KAI's kinds may be those of another release.
+            severity=Severity.ERROR if one.subject.kind == InstanceType.__name__ else Severity.WARNING,
+            message=one.problem,
+        )
+        for one in world.unknown
+    }
+    problems = set(map(Finding.of_problem, (*world.problems, *world.stored_anyway)))
+    warnings = (Finding.of_problem(one, Severity.WARNING) for one in world.warnings)
+    return tuple(sorted({*_besides(found, problems), *unknown, *problems, *warnings}))
+
+
+def _besides(found: Iterable[Finding], problems: Iterable[Finding]) -> Iterator[Finding]:
+    """Yield the findings about what a server would store: of the rest it is enough that it would not."""
+    refused: dict[tuple[str, str], list[str]] = {}
+    for one in problems:
+        refused.setdefault((one.file, one.object), []).append(one.path)
+    for one in found:
+        if not one.path.startswith(tuple(refused.get((one.file, one.object), ()))):
+            yield one
+
+
+class _Checks:
+    """What objects of each kind are held against."""
+
+    def __init__(self, world: World, features: Features) -> None:
+        self._world = world
+        self._index = ClassIndex()
+        for device_class in world.of(DeviceClass):
+            self._index.apply(device_class)
+        slices = world.of(ResourceSlice)
+        self._supply = Supply(world, features)
+        self._produced = ProducedNodes(world, features)
+        promised = (resource_slice for _, one in sorted(self._supply.expanded.items()) for resource_slice in one.slices)
+        self._given = Input(self._index.classes, OfferedDevices((*slices, *promised), features))
+        self._fitting = Fitting(world, self._index, features, self._supply)
+        self._of_pools = pool_remarks(slices, features)
+        self._published = devices_of(slices)
+        self._around = Surroundings.of(world, self._index, self._supply.cluster.inventory.offers)
+        self._replicas = _by_template(world.of(Pod))
+        self._empty = EmptyCluster(world, features)
+        self._unlisted = unlisted_classes(self._empty.cluster.charges.device_views(), self._index)
+        self._queues = QueueChecks(world, self._index.classes)
+        self._groups = GroupChecks(world)
+        self._priority_classes = self._empty.cluster.jobs.priority_classes
+        self._tried_gangs: set[JobKey] = set()
+        self._storage = StorageChecks(world, self._empty.cluster.volumes)
+        self._topology = TopologyChecks(world, self._supply, self._empty.cluster.topology.namespaces)
+
+    def remarks(self) -> Iterator[tuple[ManifestSubject, Remark]]:
+        """Yield every remark with its object."""
+        for value in self._world.objects:
+            if subject_of(value) in self._world.files:
+                yield from ((subject_of(value), remark) for remark in self._of(value))
+        yield from fault_remarks(self._world, self._empty.cluster.features)
+        for workload in filter(self._is_ours, self._world.workloads):
+            subject = ManifestSubject(workload.kind, workload.key)
+            yield from ((subject, remark) for remark in metadata_remarks(workload.metadata, self._priority_classes))
+
+    def _is_ours(self, workload: Workload) -> bool:
+        specs = (one.raw.get("spec") for one in workload.templates)
+        names = {str(spec.get("schedulerName")) for spec in specs if isinstance(spec, Mapping)}
+        return not names.isdisjoint(self._world.scheduler_names)
+
+    def _of(self, value: KubernetesObject) -> Remarks:
+        match value:
+            case DeviceClass():
+                yield from class_remarks(value, self._index, self._given.offer)
+                yield from uncharged_remarks(
+                    value, self._empty.cluster, frozenset().union(*self._around.offers), self._unlisted
+                )
+            case ResourceClaim():
+                wanting = value.metadata.name if value.status.allocation is None else ""
+                yield from self._of_claim(wanting, value.spec, "$.spec")
+            case ResourceClaimTemplate():
+                yield from self._of_claim(value.metadata.name, value.spec.spec, "$.spec.spec")
+            case ResourceSlice():
+                yield from slice_remarks(value)
+                yield from self._of_pools.get(value.metadata.name, ())
+            case DeviceTaintRule():
+                yield from rule_remarks(value, self._published)
+            case InstanceType():
+                yield from self._of_type(value)
+            case NodePool():
+                yield from self._supply.pool_remarks(value)
+            case Pod() if value.key in self._replicas:
+                yield from self._of_pod(value, self._replicas[value.key])
+            case _:
+                yield from self._queues.remarks(value)
+                yield from self._groups.remarks(value)
+                yield from self._storage.remarks(value)
+
+    def _of_type(self, value: InstanceType) -> Remarks:
+        yield from self._supply.type_remarks(value)
+        if (expanded := self._supply.expanded.get(value.name)) is not None:
+            yield from self._produced.remarks(value, expanded)
+
+    def _of_pod(self, pod: Pod, replicas: Sequence[Pod]) -> Remarks:
+        of_devices = list(pod_remarks(pod, self._around))
+        if extended_names(pod_requests(pod)) and not any(one.path == CONTAINERS for one in of_devices):
+            of_devices += self._fitting.pod_remarks(pod)
+        yield from (*of_devices, *self._storage.pod_remarks(pod), *self._topology.remarks(pod))
+        yield from self._queues.pod_remarks(pod)
+        yield from self._groups.pod_remarks(pod)
+        if pod.spec.scheduler_name in self._world.scheduler_names:
+            classes = self._priority_classes
+            yield from metadata_remarks(pod.metadata, classes)
+            yield from priority_class_remarks(pod.spec.priority_class_name, "$.spec.priorityClassName", classes)
+        pending = [one for one in replicas if not (one.spec.node_name or one.is_finished or one.metadata.is_deleting)]
+        if pending and not of_devices:
+            yield from self._on_empty_cluster(pending)
+
+    def _on_empty_cluster(self, pending: Sequence[Pod]) -> Remarks:
+        job = self._groups.jobs.job_of(pending[0])
+        if over_limit := list(self._empty.limit_remarks(pending[0])):
+            yield from over_limit
+        elif not job.is_gang:
+            if pod_class := self._class_to_try(pending[0]):
+                yield from self._empty.remarks(pod_class, pending)
+        elif job.key not in self._tried_gangs:
+            self._tried_gangs.add(job.key)
+            members = self._groups.jobs.members(job)
+            templates = (pods[0] for pods in _by_template(members).values())
+            if not any(pod.spec.node_name for pod in members) and all(map(self._class_to_try, templates)):
+                yield from self._empty.gang_remarks(members)
+
+    def _class_to_try(self, pod: Pod) -> PodClass | None:
+        pod_class = self._empty.class_of(pod)
+        return pod_class if pod_class is not None and self._has_devices_for(pod_class) else None
+
+    def _has_devices_for(self, pod_class: PodClass) -> bool:
+        """Whether each claim can be served on its own. If not, it has a finding, or the input has no devices."""
+        claims = [one.claim for one in pod_class.resolved.claims]
+        if not self._given.offer.everything.count:
+            return not claims and not any(map(self._index.serving, pod_class.extended))
+        return not any(any(self._fitting.remarks(one.metadata.name, one.spec, "$")) for one in claims)
+
+    def _of_claim(self, wanting: str, spec: ResourceClaimSpec, path: str) -> Remarks:
+        """Yield what is wrong with a spec; `wanting` names the claim unless it has its devices already."""
+        remarks = list(claim_remarks(spec, path, self._given))
+        yield from remarks
+        # What cannot be served for a reason that has its own path needs no second remark.
+        is_plain = any(remark.severity is Severity.ERROR or ".exactly" in remark.path for remark in remarks)
+        if wanting and not is_plain and not any(claim_faults(spec, path)):
+            yield from self._fitting.remarks(wanting, spec, f"{path}.devices")
+
+
+def _by_template(pods: Iterable[Pod]) -> dict[ObjectKey, list[Pod]]:
+    """Return the pods of each pod template under the key of the first, which stands for them in findings."""
+    groups: dict[Hashable, list[Pod]] = {}
+    for pod in pods:
+        spec, owner = pod.spec, pod.metadata.controller
+        names = (*(one.name for one in spec.containers), *(use.volume for use in volume_claims(pod)))
+        groups.setdefault(pod.key if owner is None else (owner, names, terms_of(pod)), []).append(pod)
+    return {group[0].key: group for group in groups.values()}

@@ -1,0 +1,69 @@
+"""One thing that is wrong (`error`) or suspicious (`warning`) in one object."""
+
+from collections.abc import Collection, Iterator, Sequence
+from enum import StrEnum
+
+import msgspec
+
+from dra_cli.terminal.output import Block, counted, paragraph
+from dra_cli.terminal.problems import InputProblem
+
+
+class Severity(StrEnum):
+    """An error can never work as written; a warning may be meant."""
+
+    ERROR = "error"
+    WARNING = "warning"
+
+
+class Remark(msgspec.Struct, frozen=True):
+    """A finding whose object is known to whoever asks: where in it, and what about it."""
+
+    severity: Severity
+    path: str
+    message: str
+
+
+class Finding(msgspec.Struct, frozen=True, kw_only=True, order=True):
+    """A finding as it is shown. `object` is `Kind namespace/name`, `path` a JSON path in it."""
+
+    file: str
+    object: str
+    path: str
+    severity: Severity
+    message: str
+
+    @staticmethod
+    def of_problem(problem: InputProblem, severity: Severity = Severity.ERROR) -> "Finding":
+        """Return the finding that a problem of the input is."""
+        return Finding(
+            file=problem.file,
+            object=problem.object,
+            path=problem.path,
+            severity=severity,
+            message=problem.message,
+        )
+
+
+Remarks = Iterator[Remark]
+
+
+def findings_blocks(findings: Sequence[Finding], told: Collection[Finding] = ()) -> list[Block]:
+    """Return one line a finding, and how many there are; those that were `told` elsewhere are only counted."""
+    left = [item for item in findings if item not in told]
+    lines = (f"{item.severity}: {item.file}: {item.object}: {item.path}: {item.message}" for item in left)
+    errors = sum(item.severity is Severity.ERROR for item in findings)
+    text = paragraph(lines)
+    unread = f" ({len(told)} for unusable input, listed on standard error)" if told else ""
+    figures = f"{counted(errors, 'error')}{unread}, {counted(len(findings) - errors, 'warning')}"
+    return [text, figures] if text else [figures]
+
+
+def error(path: str, message: str) -> Remark:
+    """Return a remark about something that can never work as written."""
+    return Remark(Severity.ERROR, path, message)
+
+
+def warning(path: str, message: str) -> Remark:
+    """Return a remark about something that may be meant."""
+    return Remark(Severity.WARNING, path, message)

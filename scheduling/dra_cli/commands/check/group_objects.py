@@ -1,0 +1,137 @@
+"""PodGroups that can never start, pods that miss their group, and topology levels that nodes do not have."""
+
+from collections import Counter
+from collections.abc import Iterable
+
+from dra_cli.commands.check.findings import Remarks, error, warning
+from dra_cli.commands.check.job_metadata import priority_class_remarks, time_remarks
+from dra_cli.emulation.loaded_manifests import World
+from dra_scheduling.basics.reasons import Refusal, in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.gangs.topology_domains import levels_of
+from dra_scheduling.jobs.ignored_topology import ignored_levels
+from dra_scheduling.jobs.job import POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.members.membership import GroupSource
+from dra_scheduling.jobs.staleness import progress
+from dra_scheduling.model.crds.podgroups import (
+    POD_GROUP_ANNOTATION,
+    QUEUE_LABEL,
+    JobObject,
+    PodGroup,
+    Topology,
+    TopologyConstraint,
+)
+from dra_scheduling.model.kinds import KIND_NAMES
+from dra_scheduling.model.kubernetes_groups import KubernetesGroup
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.workloads import OwnerObject
+from dra_scheduling.wire import KubernetesObject, key_of
+
+SHOWN = 3
+
+
+def cluster_of_jobs(world: World, *also: type[KubernetesObject]) -> Cluster:
+    """Return a cluster with the pods of the input and what their jobs follow from."""
+    cluster = Cluster(world.scheduler_names)
+    for value in world.objects:
+        if isinstance(value, (JobObject, OwnerObject, Pod, *also)):
+            cluster.apply(value)
+    return cluster
+
+
+class GroupChecks:
+    """What is missing from the input may exist in the cluster, so that is only a warning."""
+
+    def __init__(self, world: World) -> None:
+        self._cluster = cluster_of_jobs(world)
+        self.jobs = self._cluster.jobs
+        self._nodes = world.of(Node)
+        self._has_pods = bool(world.of(Pod))
+
+    def remarks(self, value: KubernetesObject) -> Remarks:
+        """Yield what is wrong or suspicious in a PodGroup or a Topology."""
+        if isinstance(value, Topology):
+            for number, level in enumerate(value.spec.levels):
+                yield from self._label_remarks([level.node_label], f"$.spec.levels[{number}].nodeLabel")
+        elif isinstance(value, PodGroup | KubernetesGroup):
+            yield from time_remarks(value.metadata)
+            if isinstance(value, PodGroup) and value.spec.scheduling_backoff == 1:
+                yield warning("$.spec.schedulingBackoff", "this has no effect: the group is tried until it is placed")
+            job = self.jobs.get(JobKey(*key_of(value), KIND_NAMES[type(value)]))
+            if job is not None and job.fault is not None:
+                yield error("$.spec", job.fault.message)
+            elif job is not None:
+                yield from self._member_remarks(job)
+                if isinstance(value, PodGroup) and not value.metadata.owner_references:
+                    name, classes = value.spec.priority_class_name, self.jobs.priority_classes
+                    yield from priority_class_remarks(name, "$.spec.priorityClassName", classes)
+                for constraint, path in _constraints(value, job).items():
+                    yield from self._constraint_remarks(job, constraint, path)
+
+    def pod_remarks(self, pod: Pod) -> Remarks:
+        """Yield the topology of a pod that its job ignores, and why a pending pod cannot join the group it names."""
+        member = self.jobs.membership(pod)
+        if pod.spec.scheduler_name in self._cluster.scheduler_names and (own := self.jobs.job_of(pod)).fault is None:
+            for name, level in ignored_levels(own, self.jobs.leaf_of(own, pod), pod):
+                message = f'"{level}" is ignored: {own.key} has no such constraint; set it on the workload or the group'
+                yield warning(f'$.metadata.annotations["{name}"]', message)
+        if member is None or pod.spec.node_name:
+            return
+        key, job = member.job, self.jobs.get(member.job)
+        if key.kind == POD_GROUP and pod.spec.scheduling_group.pod_group_name:
+            yield warning("$.spec.schedulingGroup", f"this is ignored, because the pod also belongs to {key}")
+        if job is None and member.source is GroupSource.USER:
+            path = (
+                f'$.metadata.annotations["{POD_GROUP_ANNOTATION}"]'
+                if key.kind == POD_GROUP
+                else "$.spec.schedulingGroup"
+            )
+            other = next((one for one in self.jobs.groups if one[1:] == key[1:]), None)
+            hint = f"; {other} is in another namespace, which a pod cannot join" if other else ""
+            yield warning(path, f"{key} is not in the input, and the pod waits until it exists{hint}")
+        elif job is not None and member.source is GroupSource.USER:
+            if (queue := pod.metadata.labels.get(QUEUE_LABEL, job.queue)) != job.queue:
+                path = f'$.metadata.labels["{QUEUE_LABEL}"]'
+                yield warning(path, f'"{queue}" is ignored, because {key} is in queue {job.queue}')
+            leaves = [one.name for one in job.root.leaves()]
+            if (leaf := self.jobs.leaf_of(job, pod)) not in leaves:
+                yield error("$.metadata.labels", f'{key} has no leaf subgroup "{leaf}", only {in_short(leaves, SHOWN)}')
+
+    def _member_remarks(self, job: Job) -> Remarks:
+        members = self.jobs.members(job)
+        counts = Counter(self.jobs.leaf_of(job, pod) for pod in members)
+        if not members and self._has_pods and job.is_gang:
+            yield warning("$.metadata.name", "no pod of the input belongs to this group")
+        elif members and not job.root.is_satisfied(counts + self.jobs.completed_and_gone(job)):
+            found = progress(self.jobs, job, "", members)
+            yield warning("$.spec", f"the minimum is above the members: only {found} exist, so none of them starts")
+
+    def _constraint_remarks(self, job: Job, constraint: TopologyConstraint, path: str) -> Remarks:
+        levels = levels_of(self._cluster, job, constraint)
+        if isinstance(levels, Refusal):
+            message = levels.message.removeprefix(f"{job.key}: ")
+            yield (error if constraint.topology in self.jobs.topologies else warning)(path, message)
+        elif constraint.preferred_topology_level and not levels.preferred:
+            yield warning(path, "the preferred level has no effect: it is not narrower than the required one")
+        elif not constraint.topology:
+            yield from self._label_remarks(levels.labels, path)
+
+    def _label_remarks(self, labels: Iterable[str], path: str) -> Remarks:
+        for label in labels:
+            without = [node.name for node in self._nodes if label not in node.metadata.labels]
+            if without and len(without) == len(self._nodes):
+                yield warning(path, f"no node has the label {label}, so none is in a domain")
+            elif without:
+                share = f"{len(without)} of {len(self._nodes)} nodes"
+                yield warning(path, f"{share} lack the label {label} and are in no domain: {in_short(without, SHOWN)}")
+
+
+def _constraints(group: PodGroup | KubernetesGroup, job: Job) -> dict[TopologyConstraint, str]:
+    """Return each constraint of the group once, with a path at which it is written."""
+    if isinstance(group, KubernetesGroup):
+        found = {job.root.constraint: "$.spec.schedulingConstraints"}
+    else:
+        found = {job.root.constraint: "$.spec.topologyConstraint"}
+        for number, one in enumerate(group.spec.sub_groups):
+            found.setdefault(one.topology_constraint, f"$.spec.subGroups[{number}].topologyConstraint")
+    return {constraint: path for constraint, path in found.items() if constraint.is_set}

@@ -1,0 +1,85 @@
+"""Labels, annotations and class names that were meant for the scheduler but have no effect.
+
+No API server validates them, and the scheduler falls back to its defaults: after a typo, a gang starts pod by pod.
+"""
+
+from collections.abc import Collection, Mapping
+from difflib import get_close_matches
+from functools import lru_cache
+
+from dra_cli.commands.check.findings import Remarks, warning
+from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.jobs.owners.job_labels import ANNOTATION_FIELDS, LABEL_FIELDS
+from dra_scheduling.jobs.run_time_annotations import TIME_ANNOTATIONS, time_problems
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.crds.podgroups import (
+    NON_PREEMPTIBLE,
+    POD_GROUP_ANNOTATION,
+    PREEMPTIBLE,
+    QUEUE_LABEL,
+    SUBGROUP_LABEL,
+)
+
+SHOWN = 5
+SIMILARITY = 0.9
+"""High, because all of KAI's keys share a prefix, also those that are not read here."""
+FIELDS = {
+    "labels": {**LABEL_FIELDS, SUBGROUP_LABEL: "subgroup"},
+    "annotations": {**ANNOTATION_FIELDS, POD_GROUP_ANNOTATION: "group", **dict.fromkeys(TIME_ANNOTATIONS, "time")},
+}
+PLACES = {key: place for place, fields in FIELDS.items() for key in fields if key != "project"}
+"""Where each key belongs. `project` is too common a word to be taken for a mistake."""
+EQUIVALENTS = {
+    "kueue.x-k8s.io/queue-name": QUEUE_LABEL,
+    "kueue.x-k8s.io/priority-class": "priorityClassName",
+    "kueue.x-k8s.io/pod-group-name": POD_GROUP_ANNOTATION,
+    "kueue.x-k8s.io/podset-required-topology": "kai.scheduler/topology-required-placement",
+    "kueue.x-k8s.io/podset-preferred-topology": "kai.scheduler/topology-preferred-placement",
+    "scheduling.volcano.sh/queue-name": QUEUE_LABEL,
+    "scheduling.k8s.io/group-name": POD_GROUP_ANNOTATION,
+}
+
+
+def metadata_remarks(meta: ObjectMeta, classes: Collection[str]) -> Remarks:
+    """Yield the keys of a pod or workload that are ignored. `classes` are the PriorityClasses of the input."""
+    written: Mapping[str, Mapping[str, str]] = {"labels": meta.labels, "annotations": meta.annotations}
+    for place, entries in written.items():
+        for key, value in entries.items():
+            path = f'$.metadata.{place}["{key}"]'
+            if key in FIELDS[place]:
+                yield from _value_remarks(FIELDS[place][key], value, path, classes)
+            elif (meant := _meant_by(key)) and meant not in written[PLACES[meant]]:
+                yield warning(path, f"the scheduler ignores this: it reads the {PLACES[meant][:-1]} {meant}")
+    yield from time_remarks(meta)
+
+
+def time_remarks(meta: ObjectMeta) -> Remarks:
+    """Yield the run times and checkpoints that cannot be read."""
+    for key, problem in time_problems(meta.annotations):
+        yield warning(f'$.metadata.annotations["{key}"]', problem)
+
+
+def priority_class_remarks(name: str, path: str, classes: Collection[str]) -> Remarks:
+    """Yield a warning if the input has PriorityClasses, but not this one."""
+    if name and classes and name not in classes and name not in BUILT_IN_PRIORITIES:
+        yield warning(path, f"PriorityClass {name} is not in the input, only {in_short(sorted(classes), SHOWN)}")
+
+
+def _value_remarks(field: str, value: str, path: str, classes: Collection[str]) -> Remarks:
+    match field:
+        case "preemptibility" if value not in {PREEMPTIBLE, NON_PREEMPTIBLE}:
+            yield warning(path, f'"{value}" is ignored: expected {PREEMPTIBLE} or {NON_PREEMPTIBLE}')
+        case "preemption_delay" | "staleness_grace" if duration_of(value) is None:
+            yield warning(path, f'"{value}" is ignored: expected a duration with a unit, such as 5m')
+        case "priority_class":
+            yield from priority_class_remarks(value, path, classes)
+        case _:
+            pass
+
+
+@lru_cache(maxsize=1024)
+def _meant_by(key: str) -> str:
+    """Return our key for a misspelled one, or for one of Kueue or Volcano; empty if there is none."""
+    return EQUIVALENTS.get(key) or "".join(get_close_matches(key, PLACES, n=1, cutoff=SIMILARITY))

@@ -1,0 +1,43 @@
+"""Queues that cannot work or are probably not meant, and pods whose queue does not take them."""
+
+from collections.abc import Collection
+
+from dra_cli.commands.check.findings import Remarks, error, warning
+from dra_cli.commands.check.group_objects import cluster_of_jobs
+from dra_cli.emulation.loaded_manifests import World
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.queue_warnings import queue_warnings
+from dra_scheduling.wire import KubernetesObject
+
+
+class QueueChecks:
+    """The queues of an input. A queue that is missing from it may exist in the cluster, so that is only a warning."""
+
+    def __init__(self, world: World, classes: Collection[str]) -> None:
+        self._classes = classes
+        self._cluster = cluster_of_jobs(world, Queue) if world.of(Queue) else Cluster()
+
+    def remarks(self, value: KubernetesObject) -> Remarks:
+        """Yield what is wrong or suspicious in a Queue, or in the queue that a PodGroup names."""
+        tree = self._cluster.queues
+        if isinstance(value, Queue):
+            for one in tree.errors(value.name):
+                yield (warning if one.reason == "ParentNotFound" else error)(one.path, one.message)
+            yield from (warning(one.path, one.message) for one in queue_warnings(tree, value.name, self._classes))
+        elif isinstance(value, PodGroup) and value.spec.queue:
+            yield from _refused("$.spec.queue", tree.refusal(value.spec.queue))
+
+    def pod_remarks(self, pod: Pod) -> Remarks:
+        """Yield why the queue of a pending pod does not take it."""
+        if self._cluster.is_pending(pod) and (job := self._cluster.jobs.job_of(pod)).fault is None:
+            yield from _refused("$.metadata.labels", self._cluster.queues.refusal(job.queue))
+
+
+def _refused(path: str, refusal: Refusal | None) -> Remarks:
+    # An invalid queue has a finding of its own.
+    if refusal is not None and refusal.reason != "QueueInvalid":
+        yield (warning if refusal.reason == "QueueDoesNotExist" else error)(path, refusal.message)

@@ -1,0 +1,1 @@
+"""`dra claims`: ResourceClaims and who uses them."""

@@ -1,0 +1,158 @@
+"""`dra claims`: ResourceClaims with what they ask for, what they have and who uses them."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from dra_cli.commands.listings import Item, Listing
+from dra_cli.reports.device_census import results_of
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.kind_words import Named
+from dra_cli.terminal.output import Block, Table
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.claims import ALL_DEVICES, DeviceSubRequest, ExactDeviceRequest, ResourceClaim
+from dra_scheduling.model.ids import DeviceID, ObjectKey
+from dra_scheduling.model.pods import Pod, claim_keys
+
+HEADERS = ("CLAIM", "STATE", "DEVICES", "CONSUMERS", "AGE", "CLASSES", "NODE")
+REQUEST_HEADERS = ("CLAIM", "REQUEST", "CLASS", "COUNT", "SELECTORS", "DEVICES")
+SHOWN = 5
+
+
+class RequestReport(NamedTuple):
+    """One request or alternative of a claim, with the devices that it got."""
+
+    name: str
+    device_class: str
+    wanted: int | str
+    selectors: tuple[str, ...]
+    devices: tuple[DeviceID, ...]
+
+
+class ClaimReport(NamedTuple):
+    """What a claim asks for, what it has and who uses it. `consumers` are pairs of resource and name."""
+
+    key: ObjectKey
+    state: str
+    created: str
+    devices: tuple[DeviceID, ...]
+    consumers: tuple[tuple[str, str], ...]
+    nodes: tuple[str, ...]
+    requests: tuple[RequestReport, ...]
+
+
+def claim_report(claim: ResourceClaim) -> ClaimReport:
+    """Return the report of one claim."""
+    selector = claim.status.allocation.node_selector if claim.status.allocation else None
+    terms, results = selector.node_selector_terms if selector else (), results_of(claim)
+    requests = (
+        RequestReport(
+            name,
+            wanted.device_class_name,
+            ALL_DEVICES if wanted.mode == ALL_DEVICES else wanted.wanted,
+            tuple(one.cel.expression for one in wanted.selectors if one.cel is not None),
+            tuple(result.device_id for result in results if result.request == name),
+        )
+        for name, wanted in _requests(claim)
+    )
+    return ClaimReport(
+        key=claim.key,
+        state=_state(claim),
+        created=claim.metadata.creation_timestamp,
+        devices=tuple(result.device_id for result in results),
+        consumers=tuple((user.resource, user.name) for user in claim.status.reserved_for),
+        nodes=tuple(name for term in terms for field in term.match_fields for name in field.values),
+        requests=tuple(requests),
+    )
+
+
+def claim_listing(snapshot: Snapshot) -> Listing:
+    """Return the claims that the arguments select; named ones with their requests. Raises `UnusableInputError`."""
+    is_detailed = bool(snapshot.arguments.name)
+    claims = {str(claim.key): claim_report(claim) for claim in _selected(snapshot)}
+    items = {name: _item(claim, is_detailed=is_detailed) for name, claim in claims.items()}
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        rows = tuple(_row(claims[name], items[name], snapshot.now) for name in names)
+        requests = tuple((name, *_request_row(one)) for name in names for one in items[name].get("requests", ()))
+        return [Table(headers=HEADERS, rows=rows, wide=3), Table(headers=REQUEST_HEADERS, rows=requests)]
+
+    return Listing(items, blocks_of)
+
+
+def _selected(snapshot: Snapshot) -> list[ResourceClaim]:
+    arguments = snapshot.arguments
+    claims = [
+        claim
+        for claim in snapshot.of(ResourceClaim)
+        if arguments.namespace in {None, claim.key.namespace} and arguments.selector.matches(claim.metadata.labels)
+    ]
+    if not arguments.name:
+        return claims
+    named = Named(arguments.name)
+    pods = [pod for pod in snapshot.of(Pod) if "/" in arguments.name and named.fits("Pod", "", pod.key.name)]
+    pods = [pod for pod in pods if arguments.namespace in {None, pod.key.namespace}]
+    of_pods = {key for pod in pods for key in _claims_of(pod)}
+    found = [claim for claim in claims if claim.key in of_pods or named.fits("ResourceClaim", *claim.key)]
+    if not (found or pods):
+        known = in_short([str(claim.key) for claim in claims], SHOWN) or "there is none"
+        message = f"expected a claim that is there, or pod/NAME: {known}"
+        raise UnusableInputError(InputProblem("claims", f"ResourceClaim {arguments.name}", "-", message))
+    return found
+
+
+def _claims_of(pod: Pod) -> Iterator[ObjectKey]:
+    yield from claim_keys(pod).values()
+    if (extended := pod.status.extended_resource_claim_status) is not None:
+        yield ObjectKey(pod.key.namespace, extended.resource_claim_name)
+
+
+def _item(claim: ClaimReport, *, is_detailed: bool) -> Item:
+    item: dict[str, Any] = {
+        "claim": str(claim.key),
+        "state": claim.state,
+        "devices": list(map(str, claim.devices)),
+        "consumers": list(map("/".join, claim.consumers)),
+    }
+    if is_detailed:
+        item["requests"] = [
+            {
+                "request": one.name,
+                "class": one.device_class,
+                "count": one.wanted,
+                "selectors": list(one.selectors),
+                "devices": list(map(str, one.devices)),
+            }
+            for one in claim.requests
+        ]
+    return item
+
+
+def _state(claim: ResourceClaim) -> str:
+    if claim.metadata.is_deleting:
+        return "deleting"
+    if claim.status.allocation is None:
+        return "pending"
+    return "reserved" if claim.status.reserved_for else "allocated"
+
+
+def _requests(claim: ResourceClaim) -> Iterator[tuple[str, ExactDeviceRequest | DeviceSubRequest]]:
+    """Yield each request, or each of its alternatives, by the name that an allocation gives it."""
+    for request in claim.spec.devices.requests:
+        if request.exactly is not None:
+            yield request.name, request.exactly
+        yield from ((f"{request.name}/{one.name}", one) for one in request.first_available)
+
+
+def _row(claim: ClaimReport, item: Item, now: str) -> tuple[str, ...]:
+    classes = dict.fromkeys(one.device_class for one in claim.requests)
+    more = age_text(claim.created, now), ", ".join(classes), ", ".join(claim.nodes)
+    lists = ", ".join(item["devices"]), ", ".join(item["consumers"])
+    return (item["claim"], item["state"], *lists, *(cell or "-" for cell in more))
+
+
+def _request_row(request: Item) -> tuple[str, ...]:
+    selectors = " && ".join(" ".join(one.split()) for one in request["selectors"])
+    devices = ", ".join(request["devices"])
+    return request["request"], request["class"], str(request["count"]), selectors or "-", devices or "-"

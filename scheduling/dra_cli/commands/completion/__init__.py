@@ -1,0 +1,1 @@
+"""`dra completion`: completion in a shell."""

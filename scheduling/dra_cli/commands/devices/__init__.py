@@ -1,0 +1,1 @@
+"""`dra devices`: used and free devices."""

@@ -1,0 +1,116 @@
+"""`dra devices`: used and free devices by model and by node, and each device with who has it."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from dra_cli.commands.listings import Item, Listing
+from dra_cli.reports.device_census import DRA, DeviceEntry, counts_of
+from dra_cli.reports.device_report import device_report
+from dra_cli.reports.fault_rows import fault_records, faults_table
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.output import Block, Table
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+
+GROUPS = {"model": ("model", "driver"), "node": ("node", "model", "driver")}
+COUNTS = ("total", "used", "free")
+RARE_COUNTS = ("unavailable", "held", "tainted", "stranded")
+"""These have a column only if there are any."""
+FIELDS = ("driver", "pool", "device", "node", "claims", "pods", "source", "model", "state", *COUNTS, "attributes")
+HEADERS = ("DRIVER", "POOL", "DEVICE", "NODE", "CLAIMS", "STATE")
+SHOWN = 5
+
+
+class _Sums(NamedTuple):
+    """Devices counted by some of their fields."""
+
+    fields: Sequence[str]
+    items: Mapping[str, Item]
+
+    def table(self, names: Iterable[str]) -> Table:
+        items = [self.items[name] for name in names]
+        rare = (name for name in RARE_COUNTS if any(one[name] for one in self.items.values()))
+        columns = (*self.fields, *COUNTS, *rare)
+        rows = tuple((*(str(one[name]) or "-" for name in columns), one["source"]) for one in items)
+        return Table(headers=(*map(str.upper, columns), "SOURCE"), rows=rows, wide=1)
+
+    def table_with(self, entries: Iterable[DeviceEntry]) -> Table:
+        touched = {_group_of(one, self.fields) for one in entries}
+        return self.table(name for name in self.items if name in touched)
+
+
+def device_listing(snapshot: Snapshot) -> Listing:
+    """Return the devices that the arguments select, or their sums. Raises `UnusableInputError`."""
+    by, entries = snapshot.arguments.by, _selected(snapshot)
+    if by in GROUPS:
+        sums = _sums(entries, GROUPS[by])
+        return Listing(sums.items, lambda names: [_faulty_pods(snapshot, entries), sums.table(names)])
+    named = {"/".join(filter(None, one[:3])): one for one in entries}
+    summaries = [] if by else [_sums(entries, fields) for fields in GROUPS.values()]
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        some = [named[name] for name in names]
+        rows = tuple(_row(one) for one in some if by or one.source == DRA)
+        devices = Table(headers=(*HEADERS, "MODEL", "PODS", "ATTRIBUTES"), rows=rows, wide=3)
+        faults = tuple((*one[:3], cause) for one in some if not one.used for cause in one.faults)
+        idle = Table(headers=("DRIVER", "POOL", "IDLE DEVICE", "FAULT"), rows=faults, style="yellow")
+        # The sums come last, where they stay on the screen.
+        return [devices, idle, _faulty_pods(snapshot, some), *(one.table_with(some) for one in reversed(summaries))]
+
+    return Listing({name: _item(one) for name, one in named.items()}, blocks_of)
+
+
+def _item(entry: DeviceEntry) -> Item:
+    # The faults of a device plugin's GPUs are listed with their pods.
+    return {**{name: getattr(entry, name) for name in FIELDS}, "faults": list(entry.faults if entry.device else ())}
+
+
+def _faulty_pods(snapshot: Snapshot, entries: Sequence[DeviceEntry]) -> Table:
+    """Return the faulty pods of these devices or their nodes: a fault may name no device that is published."""
+    pods, nodes = {pod for one in entries for pod in one.pods}, {one.node for one in entries}
+    prefix = "" if snapshot.arguments.namespace is None else f"{snapshot.arguments.namespace}/"
+    records = (one for one in fault_records(snapshot.cluster) if one["pod"].startswith(prefix))
+    return faults_table([one for one in records if one["pod"] in pods or one["node"] in nodes])
+
+
+def _selected(snapshot: Snapshot) -> list[DeviceEntry]:
+    arguments, cluster = snapshot.arguments, snapshot.cluster
+    nodes = device_report(snapshot).nodes.values()
+    entries = sorted((one for node in nodes for one in node.entries), key=lambda one: one[:4])
+    if arguments.name:
+        node, known = bare_name(arguments.name, "Node"), {*cluster.nodes, *(one.node for one in entries)} - {""}
+        if node not in known:
+            message = f"expected a node: {in_short(sorted(known), SHOWN) or 'there is none'}"
+            raise UnusableInputError(InputProblem("devices", f"Node {node}", "-", message))
+        entries = [one for one in entries if one.node == node]
+    if arguments.selector.terms:
+        names = {name for name, one in cluster.nodes.items() if arguments.selector.matches(one.node.metadata.labels)}
+        entries = [one for one in entries if one.node in names]
+    if arguments.namespace is None:
+        return entries
+    prefix = f"{arguments.namespace}/"
+    return [one for one in entries if any(name.startswith(prefix) for name in (*one.claims, *one.pods))]
+
+
+def _group_of(entry: DeviceEntry, fields: Sequence[str]) -> str:
+    return " ".join(getattr(entry, name) or "-" for name in fields)
+
+
+def _sums(entries: Iterable[DeviceEntry], fields: Sequence[str]) -> _Sums:
+    groups: dict[str, list[DeviceEntry]] = {}
+    for one in entries:
+        groups.setdefault(_group_of(one, fields), []).append(one)
+    items = {}
+    for name, members in sorted(groups.items()):
+        shared = {field: getattr(members[0], field) for field in (*fields, "source")}
+        items[name] = {**shared, **counts_of(members)._asdict()}
+    return _Sums(fields, items)
+
+
+def _row(one: DeviceEntry) -> tuple[str, ...]:
+    attributes = ",".join(f"{name}={value}" for name, value in one.attributes.items())
+    device = one.device or f"({one.used} of {one.total} used)"
+    claims, pods = ", ".join(one.claims), in_short(one.pods, SHOWN)
+    state = f"{one.state}, faulty" if one.faults and one.used else one.state
+    return (one.driver, one.pool, device, one.node or "-", claims or "-", state, one.model, pods, attributes)

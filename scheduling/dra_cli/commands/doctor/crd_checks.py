@@ -1,0 +1,97 @@
+"""The kinds that the operator watches: whether they are served, and with all fields of this release."""
+
+from collections.abc import Iterator, Mapping
+
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.installation import Installation, is_ours
+from dra_cli.commands.install.run import documents_of
+from dra_cli.manifests.shipped_files import crd_files, owner_of
+from dra_kube.api import Json
+from dra_kube.errors import ApiError
+from dra_operator.api.discovery import APPLY_CRDS, optional, unserved
+from dra_operator.api_resources import BIND_REQUESTS
+
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+OWNER_NAMES = {"kai": "KAI", "karpenter": "Karpenter"}
+
+
+async def check_crds(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return which kinds are missing, and which fields the installed CRDs would drop."""
+    shipped = {one["metadata"]["name"]: one for path in crd_files() for one in documents_of(path)}
+    found: list[Diagnosis] = []
+    installed: dict[str, Json] = {}
+    try:
+        installed = {name: one for name in shipped if (one := await cluster.find(f"{DEFINITIONS}/{name}"))}
+    except ApiError as error:
+        found.append(Diagnosis(Health.UNKNOWN, f"fields are not checked: {error}", "ask for the right to get CRDs"))
+    apply = f"run `dra install --crds{without_flags(installed)} | kubectl apply -f -`"
+    for line in await unserved(cluster):
+        message, _, advice = line.partition(": ")
+        if advice != APPLY_CRDS:
+            found.append(Diagnosis(Health.ERROR, message, advice or "check --runtime-config of kube-apiserver"))
+        else:
+            found.append(Diagnosis(Health.ERROR if installation.is_expected else Health.NOTE, message, apply))
+    served = {f"{one.plural}.{one.group}" for one in (BIND_REQUESTS, *await optional(cluster))}
+    if absent := tuple(sorted(shipped.keys() - served - installed.keys())):
+        message = f"the features of these kinds are off, since they are not installed: {some_of(absent)}"
+        found.append(Diagnosis(Health.WARNING if installation.is_expected else Health.NOTE, message, apply, absent))
+    for name, one in installed.items():
+        found += _differences(one, shipped[name], apply, is_expected=installation.is_expected)
+    return found or [Diagnosis(Health.OK, f"all {len(shipped)} CRDs are installed, with the fields of this release")]
+
+
+def without_flags(installed: Mapping[str, Json]) -> str:
+    """Return the flags by which `dra install` leaves other programs' CRDs alone."""
+    return "".join(f" --without {owner}" for owner in sorted({_other_owner(one) for one in installed.values()} - {""}))
+
+
+def _other_owner(definition: Json) -> str:
+    return "" if is_ours(definition) else owner_of(definition["spec"]["group"])
+
+
+def _differences(installed: Json, shipped: Json, apply: str, *, is_expected: bool) -> Iterator[Diagnosis]:
+    name, owner = installed["metadata"]["name"], _other_owner(installed)
+    if installed["metadata"].get("deletionTimestamp"):
+        remedy = f"remove what `kubectl get {name} -A` still lists, then {apply}"
+        yield Diagnosis(Health.ERROR, f"CRD {name} is being deleted", remedy)
+        return
+    lost = tuple(_lost(installed, shipped))
+    if owner:
+        whose = OWNER_NAMES[owner]
+        message = f"CRD {name} is {whose}'s" + (f", and lacks {some_of(lost)}" if lost else "")
+        remedy = f"keep it: install with `--without {owner}`, or with crds.{owner}=false in the chart"
+        if lost and name == f"{BIND_REQUESTS.plural}.{BIND_REQUESTS.group}":
+            yield Diagnosis(Health.NOTE, f"{message}; annotations carry these", remedy, lost)
+        elif lost:
+            yield Diagnosis(Health.WARNING, message, f"{remedy}; to use these fields, upgrade or replace it", lost)
+        else:
+            yield Diagnosis(Health.NOTE, message, remedy)
+    elif lost:
+        message = f"CRD {name} is older than this release, and lacks {some_of(lost)}"
+        yield Diagnosis(Health.ERROR if is_expected else Health.NOTE, message, apply, lost)
+
+
+def _lost(installed: Json, shipped: Json) -> Iterator[str]:
+    served = {one["name"]: one for one in installed["spec"]["versions"] if one["served"]}
+    for wanted in shipped["spec"]["versions"]:
+        version = served.get(wanted["name"])
+        if version is None:
+            yield f"version {wanted['name']}"
+            continue
+        below = wanted.get("subresources", {}).keys() - version.get("subresources", {}).keys()
+        yield from (f"subresource {name}" for name in sorted(below))
+        yield from _pruned(version["schema"]["openAPIV3Schema"], wanted["schema"]["openAPIV3Schema"], "")
+
+
+def _pruned(schema: Json, wanted: Json, path: str) -> Iterator[str]:
+    """Yield the topmost fields of `wanted` that the server drops under `schema`."""
+    for key, step in (("items", "[]"), ("additionalProperties", ".*")):
+        if isinstance(wanted.get(key), dict) and isinstance(schema.get(key), dict):
+            yield from _pruned(schema[key], wanted[key], path + step)
+    keeps_all = schema.get("x-kubernetes-preserve-unknown-fields") or schema.get("additionalProperties")
+    for name, below in wanted.get("properties", {}).items():
+        if name in schema.get("properties", ()):
+            yield from _pruned(schema["properties"][name], below, f"{path}.{name}")
+        elif not keeps_all and (path or name not in {"apiVersion", "kind", "metadata"}):
+            yield f"{path}.{name}".removeprefix(".")

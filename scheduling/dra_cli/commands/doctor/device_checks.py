@@ -1,0 +1,76 @@
+"""What DRA drivers publish, and whether pods can ask for it."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from functools import reduce
+
+from dra_cli.commands.check.offer import OfferedDevices, programs_of
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.installation import Installation
+from dra_cli.terminal.output import counted
+from dra_operator.settings import Role
+from dra_scheduling.basics.features import Features
+from dra_scheduling.devices import INCOMPLETE, PoolIndex
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+
+
+async def check_devices(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return the drivers, the pools that hand out nothing, and the classes and drivers that do not meet."""
+    features = installation.settings_of(Role.SCHEDULER).feature_gates
+    objects = list(cluster.live.objects(ResourceSlice, DeviceClass))
+    classes = [one for one in objects if isinstance(one, DeviceClass)]
+    by_driver: defaultdict[str, list[ResourceSlice]] = defaultdict(list)
+    for one in objects:
+        if isinstance(one, ResourceSlice):
+            by_driver[one.spec.driver].append(one)
+    found = [
+        Diagnosis(Health.WARNING, f"cannot be read: {problem}", "correct the object, or upgrade dra-scheduler")
+        for problem in cluster.live.skipped
+    ]
+    if not by_driver:
+        remedy = "install a DRA driver, or read its log; the GPUs of device plugins are scheduled without one"
+        return [*found, Diagnosis(Health.WARNING, "no DRA driver publishes a ResourceSlice", remedy)]
+    unused = {one.metadata.name for one in classes}
+    for driver, slices in sorted(by_driver.items()):
+        offer = OfferedDevices(slices, features)
+        selecting = sorted(one.metadata.name for one in classes if _selects(one, offer))
+        unused -= set(selecting)
+        found += [_of_driver(driver, slices, offer.everything.count, selecting), *_of_pools(driver, slices, features)]
+    if names := tuple(sorted(unused)):
+        remedy = "if such devices should exist, install their driver; `dra dump | dra check -` examines the selectors"
+        found.append(Diagnosis(Health.NOTE, f"no device is selected by DeviceClass {some_of(names)}", remedy, names))
+    return found
+
+
+def _selects(device_class: DeviceClass, offer: OfferedDevices) -> bool:
+    programs = programs_of(device_class.spec.selectors)
+    return programs is not None and reduce(offer.narrowed, programs, offer.everything).count > 0
+
+
+def _of_driver(driver: str, slices: Sequence[ResourceSlice], devices: int, classes: Sequence[str]) -> Diagnosis:
+    pools = len({one.spec.pool.name for one in slices})
+    message = f"driver {driver} publishes {counted(devices, 'device')} in {counted(pools, 'pool')}"
+    if not devices:
+        return Diagnosis(Health.WARNING, message, "read the driver's log on a node that has such devices")
+    if not classes:
+        remedy = f'create a DeviceClass with the selector device.driver == "{driver}"'
+        return Diagnosis(Health.WARNING, f"{message}, but no DeviceClass selects any", remedy)
+    return Diagnosis(Health.OK, f"{message}, for DeviceClass {some_of(classes)}")
+
+
+def _of_pools(driver: str, slices: Sequence[ResourceSlice], features: Features) -> Iterator[Diagnosis]:
+    index = PoolIndex(features)
+    for one in slices:
+        index.apply(one)
+    by_reason: defaultdict[str, list[str]] = defaultdict(list)
+    for key, problem in index.problems():
+        by_reason[problem.reason].append(f"pool {key} hands out no devices: {problem.text}")
+    for reason, lines in by_reason.items():
+        message = lines[0] + (f" (and {counted(len(lines) - 1, 'more pool')})" if lines[1:] else "")
+        if reason == INCOMPLETE:
+            remedy = f"if this lasts, restart the driver {driver} on that node"
+            yield Diagnosis(Health.WARNING, message, remedy, tuple(lines))
+        else:
+            remedy = f"correct or upgrade the driver {driver}; `dra dump | dra check -` names the fields"
+            yield Diagnosis(Health.ERROR, message, remedy, tuple(lines))

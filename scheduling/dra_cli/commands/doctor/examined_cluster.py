@@ -1,0 +1,63 @@
+"""The cluster under examination, as the port of requests that the operator's rules take."""
+
+import asyncio
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Any
+
+from dra_cli.sources.live_cluster import PAGE, LiveCluster
+from dra_kube.api import JSON, Json
+from dra_kube.errors import MissingError, error_of
+
+
+class ExaminedCluster:
+    """Implements `dra_kube.api.Api`. All methods raise `ApiError`, or `UnusableInputError` where no answer comes."""
+
+    def __init__(self, live: LiveCluster) -> None:
+        self.live = live
+
+    @property
+    def learn(self) -> Callable[[Json], None]:
+        """Nothing is cached, so nothing is taken in."""
+        return lambda _: None
+
+    async def request(
+        self,
+        method: str,
+        path: str,
+        body: Json | None = None,
+        *,
+        content_type: str = JSON,  # noqa: ARG002  the port's signature
+        accept: str = JSON,  # noqa: ARG002  the port's signature
+    ) -> Json:
+        """Return the decoded answer."""
+        answer: Json = await self._answer(method, path, body)
+        return answer
+
+    async def find(self, path: str) -> Json | None:
+        """Return the object, None if there is none."""
+        try:
+            return await self.request("GET", path)
+        except MissingError:
+            return None
+
+    async def items(self, path: str, **selectors: str) -> list[Json]:
+        """Return the objects of a collection."""
+        found: list[Json] = []
+        parameters = {"limit": str(PAGE), **selectors}
+        while True:
+            page = await self._answer("GET", path, None, **parameters)
+            found += page.get("items") or ()
+            parameters["continue"] = page.get("metadata", {}).get("continue", "")
+            if not parameters["continue"]:
+                return found
+
+    async def text(self, path: str) -> str:
+        """Return an answer that is not JSON."""
+        return str(await self._answer("GET", path, None))
+
+    async def _answer(self, method: str, path: str, body: Json | None, **parameters: str) -> Any:  # noqa: ANN401  JSON or text
+        status, answer = await asyncio.to_thread(self.live.request, method, path, body, **parameters)
+        if status >= HTTPStatus.BAD_REQUEST:
+            raise error_of(f"{method.lower()} {path}", status, answer if isinstance(answer, dict) else {}, {})
+        return answer

@@ -1,0 +1,45 @@
+"""The admission policies that give a claim to a pod that asks for a fraction of a GPU."""
+
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.install.fraction_policies import POLICY_NAME, scheduler_names_of
+from dra_operator.settings import Role
+
+ROOT = "/apis/admissionregistration.k8s.io/v1"
+NO_CLAIM = "pods with gpu-fraction or gpu-memory get no claim, and wait"
+NOT_REFUSED = "malformed values of gpu-fraction and gpu-memory are not refused at admission"
+PARTS = (
+    ("MutatingAdmissionPolicy", "mutatingadmissionpolicies", NO_CLAIM),
+    ("MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings", NO_CLAIM),
+    ("ValidatingAdmissionPolicy", "validatingadmissionpolicies", NOT_REFUSED),
+    ("ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", NOT_REFUSED),
+)
+INSTALL = "install again, with the policies (Helm: fractions.enabled=true); then recreate the pods that wait"
+UPGRADE = "upgrade to Kubernetes 1.36; until then use `dra install --without fractions` or the overlay no-fractions"
+RENAME = 'install again with this DRA_SCHEDULER_NAME, or edit its matchCondition "scheduler-name"'
+
+
+async def check_fractions(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return whether the policies are in force, and for the pods of exactly this scheduler."""
+    served = {one["kind"] for one in (await cluster.find(ROOT) or {}).get("resources", ())}
+    if "MutatingAdmissionPolicy" not in served:
+        return [Diagnosis(Health.WARNING, f"the server does not serve MutatingAdmissionPolicy: {NO_CLAIM}", UPGRADE)]
+    if not installation.is_expected:
+        return [Diagnosis(Health.OK, "the server serves MutatingAdmissionPolicy")]
+    ours = installation.settings_of(Role.SCHEDULER).scheduler_name
+    by_effect: dict[str, Diagnosis] = {}
+    for kind, plural, effect in PARTS:
+        part = await cluster.find(f"{ROOT}/{plural}/{POLICY_NAME}")
+        if part is None:
+            by_effect.setdefault(
+                effect, Diagnosis(Health.WARNING, f"{kind} {POLICY_NAME} is missing: {effect}", INSTALL)
+            )
+        elif (names := scheduler_names_of(part)) is not None and names != ours:
+            message = f"{kind} {POLICY_NAME} applies to pods of {_listed(names)}, but the scheduler is {_listed(ours)}"
+            by_effect.setdefault(effect, Diagnosis(Health.WARNING, message, RENAME))
+    return [*by_effect.values()] or [Diagnosis(Health.OK, "pods with gpu-fraction or gpu-memory get a claim")]
+
+
+def _listed(names: frozenset[str]) -> str:
+    return ",".join(sorted(names))

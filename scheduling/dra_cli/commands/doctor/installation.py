@@ -1,0 +1,139 @@
+"""How the operator is installed: its Deployments, and the settings that each runs with."""
+
+import os
+from collections.abc import Iterator, Mapping, Sequence
+from http import HTTPStatus
+
+import msgspec
+
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_kube.api import Json
+from dra_kube.errors import ApiError
+from dra_operator.settings import (
+    DEFAULT_NAMESPACE,
+    PROGRAM_DEFAULTS,
+    Role,
+    Settings,
+    SettingsError,
+    unknown_variables,
+)
+
+PART_OF = "app.kubernetes.io/part-of"
+PROJECT = "dra-scheduler"
+
+
+class OperatorDeployment(msgspec.Struct, frozen=True, kw_only=True):
+    """One Deployment of the operator. With a `refusal` its pods do not start, and `settings` has only its roles."""
+
+    namespace: str
+    name: str
+    account: str
+    image: str
+    wanted: int
+    ready: int
+    settings: Settings
+    refusal: str = ""
+    ignored: tuple[str, ...] = ()
+
+    def __str__(self) -> str:
+        return f"Deployment {self.namespace}/{self.name}"
+
+    @property
+    def look(self) -> str:
+        """The commands that show why its pods do not work."""
+        kubectl = f"kubectl -n {self.namespace}"
+        return f"see `{kubectl} describe pods` and `{kubectl} logs deployment/{self.name}`"
+
+
+class Installation(msgspec.Struct, frozen=True, kw_only=True):
+    """The Deployments that were found. `local` are the settings that `dra-operator` would have in this shell."""
+
+    deployments: tuple[OperatorDeployment, ...]
+    local: Settings
+    is_expected: bool
+    """False before installing, when it is no fault that something of ours is missing."""
+    unreadable: ApiError | None = None
+
+    def of_role(self, role: Role) -> list[OperatorDeployment]:
+        """Return the Deployments that play a role."""
+        return [one for one in self.deployments if role in one.settings.roles]
+
+    def settings_of(self, role: Role) -> Settings:
+        """Return the settings of a role; of one that is not deployed, those of the scheduler, or the local ones."""
+        return next((one.settings for one in (*self.of_role(role), *self.of_role(Role.SCHEDULER))), self.local)
+
+
+def is_ours(value: Json) -> bool:
+    """Whether an object comes from this project's manifests."""
+    return bool((value["metadata"].get("labels") or {}).get(PART_OF) == PROJECT)
+
+
+async def installation_in(cluster: ExaminedCluster, namespace: str | None, *, is_expected: bool) -> Installation:
+    """Return what is installed, in one namespace or in any. Raises `SettingsError` for a variable of this shell."""
+    chosen = {"DRA_NAMESPACE": namespace} if namespace else {}
+    local = Settings.from_environment({**PROGRAM_DEFAULTS, "DRA_NAMESPACE": DEFAULT_NAMESPACE, **os.environ, **chosen})
+    try:
+        found = tuple([await _read(cluster, one) for one in await _deployments(cluster, namespace)])
+    except ApiError as error:
+        return Installation(deployments=(), local=local, is_expected=is_expected, unreadable=error)
+    return Installation(deployments=found, local=local, is_expected=is_expected)
+
+
+async def _deployments(cluster: ExaminedCluster, namespace: str | None) -> list[Json]:
+    path = f"/apis/apps/v1/namespaces/{namespace}/deployments" if namespace else "/apis/apps/v1/deployments"
+    try:
+        return await cluster.items(path, labelSelector=f"{PART_OF}={PROJECT}")
+    except ApiError as error:
+        if namespace or error.code != HTTPStatus.FORBIDDEN:
+            raise
+    return await _deployments(cluster, DEFAULT_NAMESPACE)
+
+
+async def _read(cluster: ExaminedCluster, deployment: Json) -> OperatorDeployment:
+    namespace, pod = deployment["metadata"]["namespace"], deployment["spec"]["template"]["spec"]
+    container = next((one for one in pod["containers"] if one["name"] == "operator"), pod["containers"][0])
+    variables = await variables_of(cluster, namespace, container)
+    if variables.get("DRA_NAMESPACE", "") in {"", "auto"}:
+        variables["DRA_NAMESPACE"] = namespace
+    refusal = ""
+    try:
+        settings = Settings.from_environment({**PROGRAM_DEFAULTS, **variables}, dict(_flags(container.get("args", ()))))
+    except SettingsError as error:
+        roles = frozenset(role for role in Role if role in variables.get("DRA_ROLES", "").split(","))
+        refusal, settings = str(error), Settings(roles=roles, namespace=namespace, leader_elect=True)
+    return OperatorDeployment(
+        namespace=namespace,
+        name=deployment["metadata"]["name"],
+        account=pod.get("serviceAccountName") or "default",
+        image=container["image"],
+        wanted=deployment["spec"].get("replicas", 1),
+        ready=deployment.get("status", {}).get("readyReplicas", 0),
+        settings=settings,
+        refusal=refusal,
+        ignored=unknown_variables(variables),
+    )
+
+
+async def variables_of(cluster: ExaminedCluster, namespace: str, container: Json) -> dict[str, str]:
+    """Return the container's variables, as far as they stand in it or in ConfigMaps. Secrets are not read."""
+
+    async def data(reference: Json) -> Mapping[str, str]:
+        found = await cluster.find(f"/api/v1/namespaces/{namespace}/configmaps/{reference['name']}")
+        return (found or {}).get("data") or {}
+
+    variables: dict[str, str] = {}
+    for source in container.get("envFrom", ()):
+        if reference := source.get("configMapRef"):
+            variables |= {source.get("prefix", "") + key: text for key, text in (await data(reference)).items()}
+    for entry in container.get("env", ()):
+        reference = entry.get("valueFrom", {}).get("configMapKeyRef")
+        text = (await data(reference)).get(reference["key"], "") if reference else entry.get("value", "")
+        variables[entry["name"]] = text
+    return variables
+
+
+def _flags(words: Sequence[str]) -> Iterator[tuple[str, str]]:
+    left = iter(words)
+    for word in left:
+        flag, equals, text = word.partition("=")
+        yield flag.replace("--dra-", "--", 1), text if equals else next(left, "")

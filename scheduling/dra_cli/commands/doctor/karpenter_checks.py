@@ -1,0 +1,167 @@
+"""What would leave pods without nodes beside Karpenter: its settings, its NodePools, and ours."""
+
+import time
+from collections.abc import Iterator, Sequence
+
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health, some_of
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.installation import Installation
+from dra_cli.commands.doctor.karpenter_settings import IGNORE_DRA, RunningKarpenter, running_karpenter
+from dra_kube.api import Json
+from dra_operator.settings import NodeClaimsMode, Role, Settings
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.served_nodes import awaited_resources
+from dra_scheduling.instancetypes import INSTANCE_TYPE_LABEL
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.daemonsets import DaemonSet
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.node_selectors import Taint
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node
+from dra_scheduling.model.slices import DeviceClass, ResourceSlice
+from dra_scheduling.nodeclaims import Deadlines, is_own
+from dra_scheduling.nodeclaims.conditions_and_steps import DRIVERS_TAINT, INITIALIZED
+from dra_scheduling.provisioning.who_provisions import karpenter_pools
+
+DELEGATE = "set DRA_NODECLAIMS=karpenter for all roles, and write InstanceTypes (the manual: Beside Karpenter)"
+FROM_NODE = "`dra instancetype from-node NODE | kubectl apply -f -`"
+GATE = Taint(key=DRIVERS_TAINT, effect="NoSchedule")
+
+
+async def check_karpenter(cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return nothing in a cluster that has neither Karpenter nor NodePools of another group."""
+    settings, state = installation.settings_of(Role.SCHEDULER), Cluster()
+    for pool in cluster.live.objects(NodePool):
+        state.apply(pool)
+    karpenter = await running_karpenter(cluster)
+    if karpenter is None and not karpenter_pools(state):
+        return []
+    state = Cluster(features=settings.feature_gates)
+    for value in cluster.live.objects(NodePool, NodeClaim, InstanceType, DeviceClass, Node, ResourceSlice, DaemonSet):
+        state.apply(value)
+    has_role = bool(installation.of_role(Role.NODECLAIMS)) or not installation.deployments
+    mode = installation.settings_of(Role.NODECLAIMS).nodeclaims
+    gates = has_role and (mode.creates or mode is NodeClaimsMode.GATE)
+    return [
+        *of_program(state, karpenter, settings.nodeclaims),
+        *of_pools(state, settings.nodeclaims),
+        *of_gate(state, settings.nodeclaims, await cluster.items("/apis/apps/v1/daemonsets"), gates=gates),
+        *of_nodes(state, settings, time.time(), gates=gates),
+    ]
+
+
+def of_program(state: Cluster, karpenter: RunningKarpenter | None, mode: NodeClaimsMode) -> Iterator[Diagnosis]:
+    """Yield which pods Karpenter, as it is set up, brings no node for."""
+    names = tuple(sorted(one.name for one in karpenter_pools(state)))
+    if karpenter is None:
+        message = f"no running Karpenter is found to launch the nodes of NodePool {some_of(names)}"
+        yield Diagnosis(Health.WARNING, message, "start it; one that your cloud runs may be invisible here", names)
+    elif not names:
+        message = "Karpenter has no NodePool that grows for pods: one with `replicas` does not"
+        yield Diagnosis(Health.WARNING, message, "create a NodePool with a node class of Karpenter's provider")
+    elif mode is not NodeClaimsMode.KARPENTER and karpenter.ignores_claims:
+        message = f"pods with claims get no node from Karpenter: {karpenter.origin}, and DRA_NODECLAIMS={mode}"
+        yield Diagnosis(Health.WARNING, message, DELEGATE)
+    elif mode is not NodeClaimsMode.KARPENTER:
+        message = (
+            f"{karpenter.origin}, so Karpenter plans for claims, but only with the devices that its cloud provider "
+            f"declares: it does not read InstanceTypes, and {IGNORE_DRA} alone is not enough"
+        )
+        yield Diagnosis(Health.WARNING, message, f"unless the provider declares your devices, {DELEGATE}")
+    else:
+        yield Diagnosis(Health.OK, f"pods with DRA devices and gangs are planned in NodePool {some_of(names)}")
+
+
+def of_pools(state: Cluster, mode: NodeClaimsMode) -> Iterator[Diagnosis]:
+    """Yield why NodePools of Karpenter make no nodes."""
+    pools = sorted(karpenter_pools(state), key=lambda one: one.name)
+    for pool in pools:
+        if not pool.is_ready:
+            said = pool.condition("Ready")
+            why = f": {said.message or said.reason}" if said is not None and not said.is_true else ""
+            remedy = f"see `kubectl describe nodepool {pool.name}`, and its node class"
+            yield Diagnosis(Health.WARNING, f"NodePool {pool.name} is not Ready, and makes no nodes{why}", remedy)
+        used = {name: amount.nano for name, amount in pool.status.resources.items()}
+        for name in sorted(name for name, limit in pool.spec.limits.items() if 0 < limit.nano <= used.get(name, 0)):
+            yield Diagnosis(Health.WARNING, f"NodePool {pool.name} has reached its limit of {name}", "raise `limits`")
+        for name in sorted(name for name, limit in pool.spec.limits.items() if limit.nano <= 0):
+            yield Diagnosis(Health.WARNING, f"NodePool {pool.name} has a limit of 0 for {name}", "raise `limits`")
+    if mode is NodeClaimsMode.KARPENTER and pools:
+        yield from _of_types(state, pools)
+
+
+def _of_types(state: Cluster, pools: Sequence[NodePool]) -> Iterator[Diagnosis]:
+    inventory, typeless, drivers = state.inventory, list[str](), set[str]()
+    for template in filter(None, (inventory.template(one.name) for one in pools)):
+        table = inventory.table(template)
+        names = {one.name for one in table.members(table.offered(template.requirements))}
+        typeless += [] if names else [template.name]
+        expanded = filter(None, map(inventory.expanded, inventory.instance_types))
+        drivers.update(driver for one in expanded if one.name in names for driver in one.drivers)
+    remedy = f"describe a machine with {FROM_NODE}; `dra dump | dra check -` says why a type is not used"
+    if typeless:
+        message = f"NodePool {some_of(typeless)} allows no offering of any InstanceType, so pods with DRA get no node"
+        health = Health.ERROR if len(typeless) == len(pools) else Health.NOTE
+        yield Diagnosis(health, f"{message} there", remedy, tuple(typeless))
+    if not drivers and len(typeless) < len(pools):
+        yield Diagnosis(Health.WARNING, "no InstanceType in Karpenter's NodePools has DRA devices", remedy)
+    known, ours = {one.instance_type for one in inventory.instance_types.values()}, {one.name for one in pools}
+    with_devices = (one for one in state.nodes.values() if any(pool.pinned for pool in state.pools.on_node(one.place)))
+    labels = (one.node.metadata.labels for one in with_devices)
+    running = {one.get(INSTANCE_TYPE_LABEL, "") for one in labels if one.get(NODE_POOL_LABEL) in ours}
+    if unknown := tuple(sorted(running - known - {""})):
+        message = f"nodes of type {some_of(unknown)} have DRA devices, but no InstanceType: no more are planned"
+        yield Diagnosis(Health.WARNING, message, FROM_NODE, unknown)
+
+
+def of_gate(state: Cluster, mode: NodeClaimsMode, daemons: Sequence[Json], *, gates: bool) -> Iterator[Diagnosis]:
+    """Yield why the startup taint would stay. `gates` says whether the role `nodeclaims` runs, and removes it."""
+    tainted = tuple(
+        one.name
+        for one in karpenter_pools(state)
+        if mode is NodeClaimsMode.KARPENTER
+        or any(taint.key == DRIVERS_TAINT for taint in one.spec.template.spec.startup_taints)
+    )
+    if not tainted:
+        return
+    if not gates:
+        message = f"nobody removes the startup taint {DRIVERS_TAINT} from new nodes of NodePool {some_of(tainted)}"
+        remedy = "run the role nodeclaims with DRA_NODECLAIMS=karpenter, own or gate, or take the taint out of the pool"
+        yield Diagnosis(Health.ERROR, message, remedy, tainted)
+    keys = (ObjectKey(one["metadata"]["namespace"], one["metadata"]["name"]) for one in filter(_is_driver, daemons))
+    drivers = filter(None, map(state.inventory.daemon_sets.get, keys))
+    kept_off = (one for one in drivers if not any(each.tolerates(GATE) for each in one.pod.spec.tolerations))
+    if names := tuple(sorted(str(one.key) for one in kept_off)):
+        message = f"DaemonSet {some_of(names)} looks like a device driver, and does not start under the startup taint"
+        yield Diagnosis(Health.WARNING, message, f"let it tolerate {DRIVERS_TAINT}:NoSchedule", names)
+
+
+def _is_driver(daemon: Json) -> bool:
+    """Whether it registers with kubelet as a DRA driver or device plugin does. CSI drivers register the same way."""
+    pod = daemon["spec"]["template"]["spec"]
+    paths = [one["hostPath"]["path"] for one in pod.get("volumes", ()) if "hostPath" in one]
+    is_csi = any(word in one.get("image", "") for one in pod["containers"] for word in ("csi", "registrar"))
+    return not is_csi and any("plugins_registry" in one or "device-plugins" in one for one in paths)
+
+
+def of_nodes(state: Cluster, settings: Settings, now: float, *, gates: bool) -> Iterator[Diagnosis]:
+    """Yield the nodes that Karpenter does not call initialized, and so never removes."""
+    served, stuck = list[str](), list[str]()
+    patience = settings.gate_timeout_seconds or Deadlines().gate
+    for name, claim in sorted(state.inventory.claims.items()):
+        node, said = state.node_of(claim), claim.condition(INITIALIZED)
+        if is_own(claim) or node is None or said is None or said.is_true or claim.metadata.is_deleting:
+            continue
+        if awaited_resources(claim, node.node) and not node.node.is_being_set_up:
+            served.append(name)
+        elif now > seconds_of(node.node.metadata.creation_timestamp) + patience:
+            stuck.append(f"{name} ({said.message or said.reason})")
+    if served:
+        message = f"Karpenter waits for a resource that DRA serves, and does not replace NodeClaim {some_of(served)}"
+        end = "; once it is empty, it can be removed" if gates else ", nor remove it when it is empty"
+        yield Diagnosis(Health.NOTE if gates else Health.WARNING, message + end, DELEGATE, tuple(served))
+    if stuck:
+        message = f"NodeClaim {some_of(stuck)} is not initialized: it takes no pods, and Karpenter never removes it"
+        yield Diagnosis(Health.WARNING, message, "mend the node's driver, or delete the NodeClaim", tuple(stuck))

@@ -1,0 +1,96 @@
+"""Runs the checks against a live cluster, and prints what they find."""
+
+import argparse
+import asyncio
+import sys
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from http import HTTPStatus
+
+import msgspec
+
+from dra_cli.commands.doctor.cluster_api_checks import check_cluster_api
+from dra_cli.commands.doctor.crd_checks import check_crds
+from dra_cli.commands.doctor.device_checks import check_devices
+from dra_cli.commands.doctor.diagnoses import Diagnosis, Health
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.fraction_checks import check_fractions
+from dra_cli.commands.doctor.installation import Installation, installation_in
+from dra_cli.commands.doctor.karpenter_checks import check_karpenter
+from dra_cli.commands.doctor.leader_checks import check_leaders
+from dra_cli.commands.doctor.operator_checks import check_operator
+from dra_cli.commands.doctor.rights_checks import check_rights
+from dra_cli.commands.doctor.rival_checks import check_rivals
+from dra_cli.commands.doctor.server_checks import check_gates, check_version
+from dra_cli.commands.doctor.shard_checks import check_shards
+from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.terminal.output import Block, Table, counted, emit
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.errors import ApiError
+from dra_operator.settings import SettingsError
+
+Check = Callable[[ExaminedCluster, Installation], Awaitable[list[Diagnosis]]]
+CHECKS: Mapping[str, Check] = {
+    "version": check_version,
+    "gates": check_gates,
+    "crds": check_crds,
+    "operator": check_operator,
+    "rights": check_rights,
+    "leaders": check_leaders,
+    "shards": check_shards,
+    "devices": check_devices,
+    "fractions": check_fractions,
+    "competitors": check_rivals,
+    "karpenter": check_karpenter,
+    "cluster-api": check_cluster_api,
+}
+Found = Sequence[tuple[str, Diagnosis]]
+
+
+def run_doctor(arguments: argparse.Namespace) -> int:
+    """Print every finding; 1 if one is an error. Raises `UnusableInputError` where the cluster cannot be asked."""
+    cluster = ExaminedCluster(LiveCluster(arguments.context, arguments.kubeconfig))
+    found = asyncio.run(_examine(cluster, arguments.namespace, is_expected=not arguments.pre))
+    plain = [{"check": name, **msgspec.to_builtins(one), "details": list(one.details)} for name, one in found]
+    emit(plain, _blocks(found), arguments.output, sys.stdout)
+    return int(any(one.status is Health.ERROR for _, one in found))
+
+
+async def _examine(cluster: ExaminedCluster, namespace: str | None, *, is_expected: bool) -> Found:
+    try:
+        # Everybody who is logged in may ask this.
+        await cluster.request("GET", "/apis")
+        installation = await installation_in(cluster, namespace, is_expected=is_expected)
+    except ApiError as error:
+        raise UnusableInputError(InputProblem("cluster", cluster.live.server, "-", str(error))) from error
+    except SettingsError as error:
+        raise UnusableInputError(InputProblem("environment", "setting", "-", str(error))) from error
+    results = await asyncio.gather(*(_result(check, cluster, installation) for check in CHECKS.values()))
+    return [(name, one) for name, result in zip(CHECKS, results, strict=True) for one in result]
+
+
+async def _result(check: Check, cluster: ExaminedCluster, installation: Installation) -> list[Diagnosis]:
+    """Return what a check finds, or why it cannot tell: the others go on."""
+    try:
+        return await check(cluster, installation)
+    except ApiError as error:
+        is_refused = error.code == HTTPStatus.FORBIDDEN
+        remedy = "run `dra doctor` as an administrator" if is_refused else "run `dra doctor` again"
+        return [Diagnosis(Health.UNKNOWN, f"not checked: {error.message or error}", remedy)]
+    except UnusableInputError as error:
+        remedy = "run `dra doctor` again, as an administrator"
+        return [Diagnosis(Health.UNKNOWN, f"not checked: {error.problems[0].message}", remedy)]
+
+
+def _blocks(found: Found) -> list[Block]:
+    counts = Counter(one.status for _, one in found)
+    summary = f"{counted(counts[Health.ERROR], 'error')}, {counted(counts[Health.WARNING], 'warning')}"
+    unknown = f", {counts[Health.UNKNOWN]} not checked" if counts[Health.UNKNOWN] else ""
+    return [Table(headers=("CHECK", "STATUS", "FINDING"), rows=tuple(_rows(found))), summary + unknown]
+
+
+def _rows(found: Found) -> Iterator[tuple[str, str, str]]:
+    for name, one in found:
+        yield name, one.status.value, one.message
+        if one.remedy:
+            yield "", "", f"remedy: {one.remedy}"

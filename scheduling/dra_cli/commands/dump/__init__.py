@@ -1,0 +1,1 @@
+"""`dra dump`: the objects of a cluster as a file."""

@@ -1,0 +1,1 @@
+"""`dra explain`: why a pod or a workload waits, or where it runs."""

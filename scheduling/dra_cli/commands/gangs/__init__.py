@@ -1,0 +1,1 @@
+"""`dra gangs`: groups and other waiting jobs."""

@@ -1,0 +1,190 @@
+"""`dra gangs`: lists the groups and the other waiting jobs of a cluster or of files, and changes nothing."""
+
+import argparse
+import sys
+from collections.abc import Callable, Container, Iterator, Sequence
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_cli.commands.listings import Listing, run_listing
+from dra_cli.commands.queues.run import first_of
+from dra_cli.emulation.ignored_input import other_schedulers
+from dra_cli.emulation.loaded_manifests import ManifestSubject
+from dra_cli.reports.explain.workload_pods import WorkloadIndex
+from dra_cli.reports.fault_rows import faults_table
+from dra_cli.reports.gang_states import GangState, SubgroupState, as_seen, gang_states, state_of_pods
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.reports.queue_positions import SHOWN_IN_LINE, not_shown, place_columns, place_fields, places_of
+from dra_cli.sources.snapshots import ReadScope, Snapshot
+from dra_cli.terminal.kind_words import Named
+from dra_cli.terminal.output import Block, Table, chosen_format
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
+from dra_scheduling.cycle.status.group_status import PENDING, SCHEDULED
+from dra_scheduling.cycle.status.queue_positions import LinePlaces
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+DONE = 0
+SHOWN = 5
+UNDECIDED = f"{PENDING}: the scheduler has not decided yet. dra simulate shows whether the gang fits."
+GangRecord = dict[str, Any]
+HEADERS = ("GANG", "QUEUE", "PRIORITY", "MINIMUM", "PLACED", "PENDING", "TOPOLOGY", "STATUS")
+
+
+class _Listed(NamedTuple):
+    """A job with its place in line. Only one without a PodGroup is known by its `first_pod`."""
+
+    state: GangState
+    place: LinePlace | None
+    first_pod: str = ""
+
+
+def run_gangs(arguments: argparse.Namespace) -> int:
+    """List all groups, or those of one name or owner with their subgroups. Raises `UnusableInputError`."""
+    return run_listing(arguments, _listing, (Pod, PodGroup), scope=ReadScope.PERMITTED)
+
+
+def _listing(snapshot: Snapshot) -> Listing:
+    arguments, cluster = snapshot.arguments, snapshot.cluster
+    line, named = places_of(snapshot), Named(arguments.name)
+    groups = {one.key: _Listed(as_seen(snapshot, one), line.places.get(one.key)) for one in gang_states(cluster, {})}
+    # Programs take each record of the list for a group.
+    is_for_program = chosen_format(arguments.output, sys.stdout) in {"json", "yaml"} and not arguments.name
+    others = {} if is_for_program else dict(_other_jobs(cluster, line, groups))
+    known, found, is_selected = [], dict[str, _Listed](), _selection(snapshot)
+    for key, one in (groups | others).items():
+        if arguments.namespace in {None, key.namespace} and is_selected(key):
+            known.append(key.name)
+            kind, _, owner = one.state.owner.partition("/")
+            if named.fits(key.kind, key.namespace, key.name) or named.fits(kind, key.namespace, owner):
+                found[str(key)] = one
+    if arguments.name and not found:
+        message = f"expected a group or its owner: {in_short(known, SHOWN) or 'there is none'}"
+        raise UnusableInputError(InputProblem("gangs", f"PodGroup {arguments.name}", "-", message))
+
+    def blocks_of(names: Sequence[str]) -> list[Block]:
+        gangs = [found[name] for name in names if not found[name].first_pod]
+        waiting = [found[name] for name in names if found[name].first_pod]
+        subgroups = (_subgroup_table(one.state) for one in gangs if arguments.name)
+        unnamed = (one.state for one in gangs if arguments.name or one.state.status not in {TAINTED, NOT_HEALTHY})
+        faults = faults_table([each for one in unnamed for each in one.faults or ()])
+        return [*_gang_tables(gangs, snapshot.now), faults, *subgroups, *_other_blocks(waiting, snapshot)]
+
+    items = {name: _item(cluster, one) for name, one in found.items()}
+    hints = [UNDECIDED] if any(one.state.status == PENDING and not one.first_pod for one in found.values()) else []
+    nothing = "none" if cluster.jobs.groups or others else "No PodGroups: every pod is scheduled alone."
+    return Listing(items, blocks_of, [*hints, *other_schedulers(cluster)], [nothing])
+
+
+def _other_jobs(cluster: Cluster, line: LinePlaces, groups: Container[JobKey]) -> Iterator[tuple[JobKey, _Listed]]:
+    """Yield the waiting jobs that have no PodGroup."""
+    for key, one in line.jobs.items():
+        member = cluster.jobs.membership(one.pods[0])
+        if member is None or member.job not in groups:
+            yield key, _Listed(state_of_pods(cluster, one.job, one.pods), line.places.get(key), first_of(one.pods))
+
+
+def _item(cluster: Cluster, one: _Listed) -> GangRecord:
+    record, created = gang_record(one.state), {"created": one.state.created}
+    record = record | created if one.state.key in cluster.jobs.groups else created | record
+    return record | ({"firstPod": one.first_pod} if one.first_pod else {}) | place_fields(one.place)
+
+
+def _gang_tables(gangs: Sequence[_Listed], now: str) -> tuple[Table, Table]:
+    groups, reasons = gang_tables([one.state for one in gangs])
+    headers, places = place_columns([place_fields(one.place) for one in gangs], now)
+    rows = (
+        (*row, *place, *_more_cells(one.state, now)) for row, place, one in zip(groups.rows, places, gangs, strict=True)
+    )
+    return Table(headers=(*HEADERS, *headers, "AGE", "OWNER", "NODES"), rows=tuple(rows), wide=2), reasons
+
+
+def _other_blocks(waiting: Sequence[_Listed], snapshot: Snapshot) -> list[Block]:
+    """Return the table of waiting jobs without a PodGroup: the front of each queue, or with `-o wide` all."""
+    most, now = None if snapshot.arguments.output == "wide" else SHOWN_IN_LINE, snapshot.now
+    by_queue: dict[str, list[_Listed]] = {}
+    for one in waiting:
+        by_queue.setdefault(one.state.queue if snapshot.cluster.queues else "", []).append(one)
+    shown = [one for queue in sorted(by_queue) for one in by_queue[queue][:most]]
+    headers, places = place_columns([place_fields(one.place) for one in shown], now)
+    rows = (
+        (pod, state.queue, str(state.priority), state.status, *place, *_more_cells(state, now)[:2])
+        for place, (state, _, pod) in zip(places, shown, strict=True)
+    )
+    table = Table(
+        headers=("WAITING POD", "QUEUE", "PRIORITY", "STATUS", *headers, "AGE", "OWNER"), rows=tuple(rows), wide=1
+    )
+    return [table, *not_shown(len(waiting) - len(shown))]
+
+
+def _selection(snapshot: Snapshot) -> Callable[[JobKey], bool]:
+    """Return whether `-l` selects a group. People label their Jobs and pods, and seldom see the PodGroup."""
+    selector = snapshot.arguments.selector
+    if not selector.terms:
+        return lambda _: True
+    index = WorkloadIndex(snapshot, snapshot.cluster)
+    return lambda key: selector.matches_together(
+        index.labels_around(ManifestSubject(key.kind, ObjectKey(key.namespace, key.name)))
+    )
+
+
+def _more_cells(state: GangState, now: str) -> tuple[str, ...]:
+    nodes = in_short(state.tree.nodes, SHOWN) if state.tree else ""
+    return tuple(cell or "-" for cell in (age_text(state.created, now), state.owner, nodes))
+
+
+def gang_record(state: GangState) -> GangRecord:
+    """Return a job as JSON has it."""
+    return {
+        **state.key._asdict(),
+        **{name: getattr(state, name) for name in ("owner", "queue", "priority", "placed", "pending", "status")},
+        "message": state.message,
+        "tree": state.tree and _subgroup_record(state.tree),
+        **({} if state.faults is None else {"faults": list(state.faults)}),
+    }
+
+
+def _subgroup_record(group: SubgroupState) -> GangRecord:
+    lists = {"nodes": list(group.nodes), "subGroups": list(map(_subgroup_record, group.sub_groups))}
+    return {**msgspec.to_builtins(replace(group, sub_groups=())), **lists}
+
+
+def gang_tables(states: Sequence[GangState]) -> tuple[Table, Table]:
+    """Return the table of groups, and that of the reasons for which they wait."""
+    rows, reasons = [], []
+    for one in states:
+        name = f"{one.key.namespace}/{one.key.name}"
+        minimum, topology = (_minimum(one.tree), _topology(one.tree)) if one.tree else ("", "")
+        priority = "-" if one.priority is None else str(one.priority)
+        rows.append((name, one.queue, priority, minimum, str(one.placed), str(one.pending), topology, one.status))
+        if one.status not in {SCHEDULED, PENDING}:
+            reasons.append((name, one.message))
+    return Table(headers=HEADERS, rows=tuple(rows)), Table(headers=("GANG", "REASON"), rows=tuple(reasons))
+
+
+def _minimum(group: SubgroupState) -> str:
+    return f"{group.minimum} of {len(group.sub_groups)} subgroups" if group.sub_groups else str(group.minimum)
+
+
+def _topology(group: SubgroupState) -> str:
+    levels = {"required": group.required, "preferred": group.preferred}
+    return ", ".join(f"{level} {how}" for how, level in levels.items() if level)
+
+
+def _subgroup_table(state: GangState) -> Table:
+    rows = _subgroup_rows(state.tree, state.key.name, "") if state.tree else ()
+    return Table(headers=("GROUP", "MINIMUM", "PODS", "PLACED", "TOPOLOGY", "NODES"), rows=tuple(rows))
+
+
+def _subgroup_rows(group: SubgroupState, label: str, indent: str) -> Iterator[tuple[str, ...]]:
+    yield (label, _minimum(group), str(group.pods), str(group.placed), _topology(group), in_short(group.nodes, SHOWN))
+    for child in group.sub_groups:
+        branch, below = ("└─ ", "   ") if child is group.sub_groups[-1] else ("├─ ", "│  ")
+        yield from _subgroup_rows(child, indent + branch + child.name, indent + below)

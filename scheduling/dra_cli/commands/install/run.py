@@ -1,0 +1,109 @@
+"""Prints the shipped manifests, with the image, namespace and settings that the user has chosen."""
+
+import argparse
+import re
+import sys
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+
+import yaml
+
+from dra_cli.commands.install.fraction_policies import FRACTIONS, POLICY_NAME, set_scheduler_names
+from dra_cli.commands.install.shard_objects import with_shards
+from dra_cli.manifests.shipped_files import OPERATOR, crd_files, samples
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.api import Json
+from dra_operator.api.permissions import needed
+from dra_operator.api_resources import BY_KIND
+from dra_operator.settings import DEFAULT_NAMESPACE, Settings, SettingsError, unknown_variables
+from dra_scheduling import __version__
+
+OF_ONE_POD = frozenset(
+    {"DRA_ROLES", "DRA_LEADER_ELECT", "DRA_HTTP_ADDRESS", "DRA_NAMESPACE", "DRA_IDENTITY", "DRA_KUBECONFIG"}
+    | {"DRA_CONTEXT", "DRA_RECORD"}
+)
+"""Settings that the probes, rights and volumes of the Deployments depend on."""
+
+
+class KubectlDumper(yaml.SafeDumper):
+    """Also quotes the texts that only kubectl takes for a boolean or a number, such as `y` and `1e3`."""
+
+
+KubectlDumper.add_implicit_resolver("tag:yaml.org,2002:float", re.compile(r"[yYnN]$|[-+.]?\d"), None)
+
+
+def run_install(arguments: argparse.Namespace) -> int:
+    """Print the manifests; the cluster is not asked. Raises `UnusableInputError`."""
+    if arguments.samples:
+        _print(path.read_text(encoding="utf-8") for name in arguments.samples for path in samples()[name])
+        return 0
+    without = frozenset(arguments.without)
+    texts = [] if arguments.no_crds else [path.read_text(encoding="utf-8") for path in crd_files(without)]
+    if not arguments.crds:
+        objects = operator_objects(arguments.image, arguments.namespace, dict(arguments.settings))
+        objects = with_shards(objects, arguments.shards)
+        if FRACTIONS in without:
+            objects = [one for one in objects if one["metadata"]["name"] != POLICY_NAME]
+        texts.append(yaml.dump_all(objects, Dumper=KubectlDumper, sort_keys=False, width=120))
+    _print(texts)
+    return 0
+
+
+def documents_of(path: Path) -> list[Json]:
+    """Return the objects of a shipped file."""
+    return [one for one in yaml.load_all(path.read_text(encoding="utf-8"), yaml.CSafeLoader) if one]
+
+
+def operator_objects(image: str | None, namespace: str | None, settings: Mapping[str, str]) -> list[Json]:
+    """Return what runs the operator. Raises `UnusableInputError` for a setting that cannot be used."""
+    objects = documents_of(OPERATOR)
+    if namespace not in {None, DEFAULT_NAMESPACE}:
+        # The user's own namespace must not get our labels, nor be deleted with the installation.
+        objects = [_moved(one, str(namespace)) for one in objects if one["kind"] != "Namespace"]
+    for one in objects:
+        for container in one["spec"]["template"]["spec"]["containers"] if one["kind"] == "Deployment" else ():
+            container["image"] = _tagged(image) if image else container["image"]
+            shipped = {entry["name"]: entry["value"] for entry in container["env"]}
+            _refuse_unusable(shipped, settings)
+            container["env"] = [{"name": name, "value": value} for name, value in {**shipped, **settings}.items()]
+    for one in objects:
+        if one["metadata"]["name"] == POLICY_NAME:
+            set_scheduler_names(one, Settings.from_environment(settings).scheduler_name)
+    return objects
+
+
+def _moved(value: Json, namespace: str) -> Json:
+    def moved(part: object) -> object:
+        if isinstance(part, dict):
+            return _moved(part, namespace)
+        if isinstance(part, list):
+            return [moved(item) for item in part]
+        return namespace if part == DEFAULT_NAMESPACE else part
+
+    return {key: moved(part) for key, part in value.items()}
+
+
+def _tagged(image: str) -> str:
+    """Return the image with this version as its tag, unless it has a tag or a digest."""
+    return image if ":" in image.rpartition("/")[2] else f"{image}:{__version__}"
+
+
+def _refuse_unusable(shipped: Mapping[str, str], settings: Mapping[str, str]) -> None:
+    problems = [*unknown_variables(settings)]
+    problems += [f"{name} is set by the manifests: use the Helm chart" for name in sorted(OF_ONE_POD & settings.keys())]
+    if "DRA_SHARD" in settings:
+        raise UnusableInputError(InputProblem("--set", "setting", "-", "DRA_SHARD differs by Deployment: use --shard"))
+    try:
+        before, after = (Settings.from_environment(given) for given in (shipped, {**shipped, **settings}))
+    except SettingsError as error:
+        problems.append(str(error))
+    else:
+        further = set(needed(after, BY_KIND.values())) - set(needed(before, BY_KIND.values()))
+        if further and not problems:
+            problems.append(f"these settings need the right to {min(map(str, further))}: use the Helm chart")
+    if problems:
+        raise UnusableInputError(*(InputProblem("--set", "setting", "-", problem) for problem in problems))
+
+
+def _print(texts: Iterable[str]) -> None:
+    sys.stdout.write("".join(f"---\n{text.removeprefix('---').strip()}\n" for text in texts))

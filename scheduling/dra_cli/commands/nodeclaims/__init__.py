@@ -1,0 +1,1 @@
+"""`dra nodeclaims`: the nodes to come."""

@@ -1,0 +1,1 @@
+"""`dra queues`: the tree of queues, and device hours."""

@@ -1,0 +1,115 @@
+"""`dra queues --usage`: device hours by queue and namespace, from the DeviceUsage of a cluster or of a dump."""
+
+import argparse
+import sys
+from collections.abc import Callable, Iterable, Sequence
+from typing import NamedTuple
+
+from dra_cli.commands.listings import DONE, Item, Listing, run_listing
+from dra_cli.sources.snapshots import Snapshot, snapshots
+from dra_cli.terminal.csv_writing import write_csv
+from dra_cli.terminal.kind_words import bare_name
+from dra_cli.terminal.output import Block, Table
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.model.crds.device_usage import DeviceUsage, DeviceUsageEntry, DeviceUsageStatus
+from dra_scheduling.model.crds.queues import Queue
+
+SECONDS_PER_HOUR = 3_600
+NO_RECORD = (
+    "No device hours are recorded. The scheduler creates the DeviceUsage once a pod uses a device that counts for "
+    "queues (DRA_GPU), if the CRD deviceusages.dra-scheduler.dev is installed."
+)
+
+
+class DeviceHours(NamedTuple):
+    """A sum of entries that agree in `names`, and the `devices` that they held last."""
+
+    names: tuple[str, ...]
+    hours: float
+    devices: float
+
+
+def recorded_usage(snapshot: Snapshot) -> DeviceUsageStatus:
+    """Return the scheduler's record, or those of all shards as one; an empty one if there is none."""
+    own = snapshot.shard and snapshot.shard.scope.shard.record_name
+    found = [one.status for one in snapshot.of(DeviceUsage) if own in {None, one.metadata.name}]
+    return DeviceUsageStatus(
+        since=min(filter(None, (one.since for one in found)), default=""),
+        until=max((one.until for one in found), default=""),
+        entries=tuple(entry for one in found for entry in one.entries),
+    )
+
+
+def summed_hours(entries: Iterable[DeviceUsageEntry], grouping: Sequence[str]) -> list[DeviceHours]:
+    """Return the sums by these fields of the entries, sorted."""
+    sums: dict[tuple[str, ...], tuple[float, float]] = {}
+    for one in entries:
+        names = tuple(getattr(one, field) for field in grouping)
+        seconds, devices = sums.get(names, (0.0, 0.0))
+        sums[names] = seconds + one.device_seconds, devices + one.devices
+    return [
+        DeviceHours(names, round(seconds / SECONDS_PER_HOUR, 6), round(devices, 6))
+        for names, (seconds, devices) in sorted(sums.items())
+    ]
+
+
+def run_usage(arguments: argparse.Namespace) -> int:
+    """Print the device hours. Raises `UnusableInputError`."""
+    # Only these need the tree.
+    kinds, optional = (DeviceUsage,), (Queue,) if arguments.name or arguments.selector.terms else ()
+    if arguments.output != "csv":
+        return run_listing(arguments, usage_listing, kinds, optional)
+    snapshot = next(snapshots(arguments, kinds, optional))
+    if snapshot.problems:
+        raise UnusableInputError(*snapshot.problems)
+    columns = (*_grouping(arguments), "deviceHours", "devices", "since", "until")
+    items = usage_listing(snapshot).items.values()
+    write_csv(columns, ([item[name] for name in columns] for item in items), sys.stdout)
+    return DONE
+
+
+def usage_listing(snapshot: Snapshot) -> Listing:
+    """Return an item for each queue, namespace and resource that the arguments select. Raises `UnusableInputError`."""
+    arguments, grouping = snapshot.arguments, _grouping(snapshot.arguments)
+    status = recorded_usage(snapshot)
+    is_wanted = _queue_filter(snapshot, status)
+    entries = (one for one in status.entries if arguments.namespace in {None, one.namespace} and is_wanted(one.queue))
+    items: dict[str, Item] = {
+        "/".join(name.replace("/", "%2F") for name in names): {
+            **dict(zip(grouping, names, strict=True)),
+            "deviceHours": hours,
+            "devices": devices,
+            "since": status.since,
+            "until": status.until,
+        }
+        for names, hours, devices in summed_hours(entries, grouping)
+    }
+
+    def blocks_of(keys: Sequence[str]) -> list[Block]:
+        rows = (
+            (*(item[field] for field in grouping), f"{item['deviceHours']:.3f}", f"{round(item['devices'], 3):g}")
+            for item in map(items.__getitem__, keys)
+        )
+        return [Table(headers=(*map(str.upper, grouping), "DEVICE HOURS", "IN USE"), rows=tuple(rows))]
+
+    period = [f"Counted from {status.since} until {status.until}."] if status.since and status.until else []
+    return Listing(items, blocks_of, period, ["none", *period] if status.entries else [NO_RECORD])
+
+
+def _grouping(arguments: argparse.Namespace) -> tuple[str, ...]:
+    return (arguments.by, "resource") if arguments.by else ("queue", "namespace", "resource")
+
+
+def _queue_filter(snapshot: Snapshot, status: DeviceUsageStatus) -> Callable[[str], bool]:
+    """Return whether a queue is the named one or below it today, and has the labels. A deleted one can be named."""
+    arguments = snapshot.arguments
+    top, tree = arguments.name and bare_name(arguments.name, "Queue"), snapshot.cluster.queues
+    known = {*tree.objects, *(one.queue for one in status.entries)}
+    if top and top not in known:
+        message = f"expected a Queue that exists or has device hours: {in_short(sorted(known), 10) or 'there is none'}"
+        raise UnusableInputError(InputProblem("queues", f"Queue {top}", "-", message))
+    labelled = {name for name, one in tree.objects.items() if arguments.selector.matches(one.metadata.labels)}
+    return lambda queue: (
+        (not top or top in tree.attached.get(queue, (queue,))) and (not arguments.selector.terms or queue in labelled)
+    )

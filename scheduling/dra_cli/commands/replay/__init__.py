@@ -1,0 +1,1 @@
+"""`dra replay`: plays a recording of the operator again."""

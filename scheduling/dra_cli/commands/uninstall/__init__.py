@@ -1,0 +1,1 @@
+"""`dra uninstall`: what kubectl is to delete."""

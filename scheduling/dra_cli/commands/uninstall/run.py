@@ -1,0 +1,147 @@
+"""Prints what is installed in a cluster, for `kubectl delete`, unless that would wait forever or abandon machines."""
+
+import argparse
+import asyncio
+import sys
+from collections.abc import Iterable, Iterator
+from functools import partial
+
+import yaml
+
+from dra_cli.commands.doctor.diagnoses import some_of
+from dra_cli.commands.doctor.examined_cluster import ExaminedCluster
+from dra_cli.commands.doctor.installation import PART_OF, PROJECT
+from dra_cli.commands.install.run import KubectlDumper
+from dra_cli.manifests.shipped_files import owner_of
+from dra_cli.sources.live_cluster import LiveCluster
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_kube.api import Json
+from dra_kube.errors import ApiError, MissingError
+from dra_kube.retry import Backoff, RetryPolicy, retry
+from dra_operator.api_resources import NODE_CLAIMS, NODE_POOLS
+from dra_scheduling.nodeclaims.conditions_and_steps import OWN_GROUP
+
+DEFINITION = "CustomResourceDefinition"
+INSTALLED = (
+    ("apps/v1", "Deployment", "deployments"),
+    ("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
+    ("v1", "Service", "services"),
+    ("v1", "ServiceAccount", "serviceaccounts"),
+    ("rbac.authorization.k8s.io/v1", "RoleBinding", "rolebindings"),
+    ("rbac.authorization.k8s.io/v1", "Role", "roles"),
+    ("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", "clusterrolebindings"),
+    ("rbac.authorization.k8s.io/v1", "ClusterRole", "clusterroles"),
+    ("flowcontrol.apiserver.k8s.io/v1", "FlowSchema", "flowschemas"),
+    ("scheduling.k8s.io/v1", "PriorityClass", "priorityclasses"),
+    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings"),
+    ("admissionregistration.k8s.io/v1", "MutatingAdmissionPolicy", "mutatingadmissionpolicies"),
+    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings"),
+    ("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "validatingadmissionpolicies"),
+    ("resource.k8s.io/v1", "ResourceClaimTemplate", "resourceclaimtemplates"),
+    ("apiextensions.k8s.io/v1", DEFINITION, "customresourcedefinitions"),
+    ("v1", "Namespace", "namespaces"),
+)
+"""The kinds of `dra install` and of the kustomizations, and the operator's templates, in the order of deletion."""
+COLLECTED = frozenset({"foregroundDeletion", "orphan"})
+"""The finalizers that the garbage collector removes."""
+READS = RetryPolicy(attempts=20, backoff=Backoff(0.1, 1.0))
+UNTIL_SERVED = RetryPolicy(attempts=20, backoff=READS.backoff, repeated=(*READS.repeated, MissingError))
+MACHINES = (
+    "these have or may launch machines. While the operator runs, end them with `kubectl delete nodepools,nodeclaims "
+    "--all`, or keep the nodes (docs/operate/install.md)"
+)
+BESIDE_KARPENTER = (
+    "these have or may launch machines. Keep Karpenter's with `dra uninstall --without karpenter`. End ours while the "
+    "operator runs, by name and not with --all, or keep the nodes (docs/operate/install.md)"
+)
+FINALIZERS = "deleting the CRDs would wait for these finalizers. Delete the objects while their controller runs"
+
+
+def run_uninstall(arguments: argparse.Namespace) -> int:
+    """Print the names of the objects; nothing is changed. Raises `UnusableInputError`, and then prints nothing."""
+    cluster = ExaminedCluster(LiveCluster(arguments.context, arguments.kubeconfig))
+    try:
+        objects = asyncio.run(_removable(cluster, frozenset(arguments.without)))
+    except ApiError as error:
+        raise UnusableInputError(InputProblem("cluster", cluster.live.server, "-", str(error))) from error
+    yaml.dump_all(map(_reference, objects), sys.stdout, Dumper=KubectlDumper, explicit_start=True)
+    return 0
+
+
+async def _removable(cluster: ExaminedCluster, without: frozenset[str]) -> list[Json]:
+    installed = [
+        {**one, "apiVersion": version, "kind": kind}
+        for version, kind, plural in INSTALLED
+        for one in await _items(cluster, _path(version, plural), labelSelector=f"{PART_OF}={PROJECT}")
+        if kind != DEFINITION or owner_of(one["spec"]["group"]) not in without
+    ]
+    contents = [value for one in installed if one["kind"] == DEFINITION for value in await _objects_of(cluster, one)]
+    machines = [one for one in contents if one["kind"] in {"NodePool", "NodeClaim"}]
+    advice = MACHINES
+    if installed:
+        # Under Karpenter's CRDs ours would stay, with nobody to end their machines.
+        others = [*await _items(cluster, NODE_POOLS.path), *await _items(cluster, NODE_CLAIMS.path)]
+        machines += filter(_is_own, others)
+        advice = MACHINES if all(map(_is_own, others)) else BESIDE_KARPENTER
+    if problems := tuple(_problems(installed, contents, set(map(_name, machines)), advice)):
+        raise UnusableInputError(*problems)
+    return installed
+
+
+def _problems(
+    installed: Iterable[Json], contents: Iterable[Json], machines: set[str], advice: str
+) -> Iterator[InputProblem]:
+    if machines:
+        yield InputProblem("cluster", some_of(sorted(machines)), "-", advice)
+    held = [
+        f"{_name(one)} ({', '.join(sorted(finalizers))})"
+        for one in contents
+        if (finalizers := set(one["metadata"].get("finalizers") or ()) - COLLECTED) and _name(one) not in machines
+    ]
+    if held:
+        yield InputProblem("cluster", some_of(held), "metadata.finalizers", FINALIZERS)
+    for one in installed:
+        notes = one["metadata"].get("annotations") or {}
+        # Helm keeps the CRDs.
+        if one["kind"] != DEFINITION and (release := notes.get("meta.helm.sh/release-name")):
+            command = f"helm uninstall {release} -n {notes.get('meta.helm.sh/release-namespace')}"
+            yield InputProblem("cluster", _name(one), "-", f"Helm has installed it: run `{command}` first")
+            return
+
+
+async def _objects_of(cluster: ExaminedCluster, definition: Json) -> list[Json]:
+    spec = definition["spec"]
+    version = next(one["name"] for one in spec["versions"] if one["storage"])
+    path = _path(f"{spec['group']}/{version}", spec["names"]["plural"])
+    # The server starts its cache of a kind at the first request, and refuses a selector until that is ready. A CRD that
+    # is deleted before may wait for the next resync of the server's own finalizer, five minutes later.
+    if "deletionTimestamp" not in definition["metadata"]:
+        await _items(cluster, path, UNTIL_SERVED, fieldSelector="metadata.name=-")
+    return await _items(cluster, path)
+
+
+async def _items(cluster: ExaminedCluster, path: str, policy: RetryPolicy = READS, **selectors: str) -> list[Json]:
+    try:
+        return await retry(partial(cluster.items, path, **selectors), policy, asyncio.sleep)
+    except MissingError:
+        return []
+
+
+def _path(version: str, plural: str) -> str:
+    return f"/{'apis' if '/' in version else 'api'}/{version}/{plural}"
+
+
+def _is_own(value: Json) -> bool:
+    """Whether a NodePool or NodeClaim is the operator's and not Karpenter's."""
+    spec = value["spec"]["template"]["spec"] if value["kind"] == "NodePool" else value["spec"]
+    return bool(spec["nodeClassRef"]["group"] == OWN_GROUP)
+
+
+def _name(value: Json) -> str:
+    metadata = value["metadata"]
+    return f"{value['kind']} {'/'.join(filter(None, (metadata.get('namespace'), metadata['name'])))}"
+
+
+def _reference(value: Json) -> Json:
+    metadata = {key: value["metadata"][key] for key in ("name", "namespace") if key in value["metadata"]}
+    return {"apiVersion": value["apiVersion"], "kind": value["kind"], "metadata": metadata}

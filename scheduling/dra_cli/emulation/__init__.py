@@ -1,0 +1,1 @@
+"""Adds to manifests what admission and controllers would add in a cluster."""

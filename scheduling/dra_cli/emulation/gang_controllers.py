@@ -1,0 +1,142 @@
+"""What the controllers of custom workloads add that grouping depends on: index labels, RayClusters and PodGangs."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from msgspec.structs import replace
+
+from dra_cli.emulation.pod_templates import WorkloadPodTemplate, count_in
+from dra_cli.manifests.identity import uid_of
+from dra_scheduling.grouping.gang_shapes import RAY_HEAD
+from dra_scheduling.grouping.pod_grouper import PodGrouper, WorkloadKey
+from dra_scheduling.jobs.families import jobset, leader_worker_set
+from dra_scheduling.jobs.families.ray import REPLICA_NAME
+from dra_scheduling.jobs.owners import owner_kinds as kinds
+from dra_scheduling.model.base import OwnerReference
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workload_specs import CustomWorkload
+from dra_scheduling.wire import read_as, write_value
+
+Raw = Mapping[str, Any]
+JOB_KEY = "jobset.sigs.k8s.io/job-key"
+
+
+def is_custom_workload(raw: Raw) -> bool:
+    """Whether the role `podgroups` watches the object's kind."""
+    return bool(kinds.owner_kind(OwnerReference(raw["apiVersion"], raw["kind"])).plural)
+
+
+def add_workload(grouper: PodGrouper, raw: Raw) -> None:
+    """Show the grouper a custom workload, with the UID that its pods refer to. Raises `InvalidObjectError`."""
+    bare = read_as(CustomWorkload, {**raw, "spec": {}})
+    key = ObjectKey(bare.metadata.namespace, bare.metadata.name)
+    metadata = {**raw["metadata"], "uid": bare.metadata.uid or uid_of(bare.kind, *key)}
+    grouper.set_workload(WorkloadKey(kinds.owner_kind(bare.reference), key), {**raw, "metadata": metadata})
+
+
+class GangController:
+    """Plays the controller of one workload. `created` has the objects between it and its pods, by name."""
+
+    def __init__(self, owner: OwnerReference, raw: Raw) -> None:
+        self._owner = owner
+        self._raw = raw
+        self.created: dict[str, Raw] = {}
+
+    def adopt(self, pod: Pod, template: WorkloadPodTemplate, index: int) -> Pod:
+        """Return the pod with this index among those of its template, with its controller's labels."""
+        labels, meta = self._labels(template, index), pod.metadata
+        if not labels:
+            return pod
+        if self._owner.kind in {"RayJob", "RayService"}:
+            name, version = f"{self._owner.name}-raycluster", self._owner.api_version
+            self._create(version, "RayCluster", name, template.holders[1])
+            uid = uid_of("RayCluster", meta.namespace, name)
+            meta = replace(meta, owner_references=(OwnerReference(version, "RayCluster", name, uid, controller=True),))
+        pod = replace(pod, metadata=replace(meta, labels={**meta.labels, **labels}))
+        return self._kept_apart(pod, template)
+
+    def _kept_apart(self, pod: Pod, template: WorkloadPodTemplate) -> Pod:
+        """Return the pod with the label and the affinity of an exclusive topology, if its workload has one."""
+        notes, labels = _annotations(self._raw), pod.metadata.labels
+        if kinds.JOB_INDEX in labels:
+            notes = {**notes, **_annotations(template.holders[1].get("template"))}
+            level = None if jobset.NODE_SELECTOR_STRATEGY in notes else notes.get(jobset.EXCLUSIVE_TOPOLOGY)
+            key, group = JOB_KEY, f"{template.role}-{labels[kinds.JOB_INDEX]}"
+        else:
+            level = notes.get(leader_worker_set.EXCLUSIVE_TOPOLOGY) if kinds.LWS_GROUP in labels else None
+            key, group = leader_worker_set.GROUP_KEY, labels.get(kinds.LWS_GROUP, "")
+        if not level or not isinstance(level, str):
+            return pod
+        value = uid_of(self._owner.uid, group)
+        spec = replace(pod.spec, affinity=leader_worker_set.exclusively(pod.spec.affinity, key, value, level))
+        return replace(pod, metadata=replace(pod.metadata, labels={**labels, key: value}), spec=spec)
+
+    def _labels(self, template: WorkloadPodTemplate, index: int) -> dict[str, str]:
+        holders = template.holders
+        match self._owner.kind:
+            case "JobSet" if holders[1:]:
+                return {kinds.JOB_INDEX: str(index * _at_least_one(holders[1], "replicas") // template.count)}
+            case "LeaderWorkerSet":
+                group, worker = divmod(index, _per_replica(template))
+                has_leader = "leaderTemplate" in holders[-1] and ".workerTemplate." in template.path
+                return {kinds.LWS_GROUP: str(group), kinds.LWS_WORKER: str(worker + has_leader)}
+            case "RayCluster" | "RayJob" | "RayService" if holders[1:]:
+                hosts = _at_least_one(holders[-1], "numOfHosts")
+                replica = {REPLICA_NAME: f"{template.role}-{index // hosts}"} if hosts > 1 else {}
+                return {kinds.RAY_GROUP: template.role or RAY_HEAD, **replica}
+            case "PodCliqueSet" if holders[1:]:
+                return self._in_pod_gang(template, index)
+            case _ if "ReplicaSpecs." in template.path:
+                return {kinds.REPLICA_TYPE: template.role, kinds.REPLICA_INDEX: str(index)}
+            case _:
+                return {}
+
+    def _in_pod_gang(self, template: WorkloadPodTemplate, index: int) -> dict[str, str]:
+        """Each replica of the set is a gang, and so is each replica of a scaling group above its minAvailable."""
+        whole, clique = template.holders[1], template.holders[-1]
+        replica, within = divmod(index, _per_replica(template))
+        gang = prefix = f"{self._owner.name}-{replica}"
+        if (scaling := _scaling_group(whole, template.role)) is not None:
+            copy, base = within // _at_least_one(clique, "replicas"), _at_least_one(scaling, "minAvailable")
+            prefix = f"{gang}-{scaling.get('name')}-{copy}"
+            gang = gang if copy < base else f"{gang}-{scaling.get('name')}-{copy - base}"
+        name = f"{prefix}-{template.role}"
+        spec = {"podgroups": [], "priorityClassName": whole.get("priorityClassName")}
+        groups = self._create("scheduler.grove.io/v1alpha1", "PodGang", gang, spec)["spec"]["podgroups"]
+        entry = {
+            "name": name,
+            "minReplicas": _at_least_one(clique, "minAvailable" if "minAvailable" in clique else "replicas"),
+        }
+        if entry not in groups:
+            groups.append(entry)
+        return {kinds.POD_GANG: gang, kinds.POD_CLIQUE: name}
+
+    def _create(self, version: str, kind: str, name: str, spec: Raw) -> Raw:
+        owners = [write_value(self._owner)]
+        metadata = {"name": name, "namespace": self._raw["metadata"]["namespace"], "ownerReferences": owners}
+        return self.created.setdefault(name, {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec})
+
+
+def _annotations(holder: object) -> Raw:
+    match holder:
+        case {"metadata": {"annotations": dict(notes)}}:
+            return notes
+        case _:
+            return {}
+
+
+def _at_least_one(holder: Raw, field: str) -> int:
+    return max(count_in(holder, field, 1), 1)
+
+
+def _per_replica(template: WorkloadPodTemplate) -> int:
+    return max(template.count // _at_least_one(template.holders[0], "replicas"), 1)
+
+
+def _scaling_group(whole: Raw, clique: str) -> Raw | None:
+    groups = whole.get("podCliqueScalingGroups")
+    for group in groups if isinstance(groups, list) else ():
+        if isinstance(group, Mapping) and isinstance(names := group.get("cliqueNames"), list) and clique in names:
+            return group
+    return None

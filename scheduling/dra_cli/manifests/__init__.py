@@ -1,0 +1,1 @@
+"""Reads files into manifests, and validates them as an API server would."""

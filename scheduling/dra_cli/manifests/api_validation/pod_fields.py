@@ -1,0 +1,129 @@
+"""What the API server refuses of the fields of a pod that scheduling reads (pkg/apis/core/validation of Kubernetes)."""
+
+from collections.abc import Collection, Mapping
+
+from dra_cli.manifests.api_validation.topology_fields import (
+    POD_TOPOLOGY,
+    PREFERRED,
+    REQUIRED,
+    label_keys_not_in_selectors,
+)
+from dra_cli.manifests.api_validation.validators import (
+    DNS_LABEL,
+    LABELS,
+    NODE_SELECTOR_TERM,
+    OBJECT_NAME,
+    TOLERATION,
+    WEIGHT,
+    Faults,
+    Json,
+    Validator,
+    all_of,
+    at,
+    keys,
+    nano_of,
+    one_of,
+    required,
+    text,
+    unique,
+)
+from dra_cli.manifests.api_validation.volume_fields import POD_VOLUMES
+from dra_scheduling.basics.resources import HUGEPAGES_PREFIX
+from dra_scheduling.extended_resources.resource_names import is_explicit_name, is_extended_name
+from dra_scheduling.wire import WireFault
+from kube_cel.functions.kubernetes import has_shape
+from kube_cel.quantity import NANO_PER_UNIT
+
+CLAIM_SOURCES = ("resourceClaimName", "resourceClaimTemplateName")
+
+
+def _one_source(entry: Json, path: str) -> Faults:
+    sources = [key for key in CLAIM_SOURCES if entry.get(key) is not None]
+    if len(sources) != 1:
+        yield WireFault(path, f"expected one of {', '.join(CLAIM_SOURCES)}, got {'both' if sources else 'neither'}")
+
+
+def _containers(spec: Json, path: str) -> Faults:
+    names = {entry.get("name") for entry in spec.get("resourceClaims") or () if entry}
+    listed = at("*.name", text(names.__contains__, "an entry of spec.resourceClaims"))
+    for field in ("initContainers", "containers"):
+        yield from at(f"{field}.*.resources", at("claims", listed, _used_once), _CONTAINER_RESOURCES)(spec, path)
+
+
+def _used_once(claims: Json, path: str) -> Faults:
+    for number, entry in enumerate(claims if isinstance(claims, list) else ()):
+        if isinstance(entry, Mapping) and entry in claims[:number]:
+            problem = f"expected each claim and request once, {entry.get('name')} is there before"
+            yield WireFault(f"{path}[{number}]", problem)
+
+
+def _amounts(amounts: Json, path: str) -> Faults:
+    for name, amount in amounts.items():
+        if nano_of(amount) < 0:
+            yield WireFault(f'{path}["{name}"]', f"expected no negative amount, got {amount}")
+        elif is_extended_name(name) and nano_of(amount) % NANO_PER_UNIT:
+            yield WireFault(f'{path}["{name}"]', f"expected a whole number, got {amount}")
+
+
+def _within_limits(resources: Json, path: str) -> Faults:
+    limits = resources.get("limits") or {}
+    for name, amount in (resources.get("requests") or {}).items():
+        here, limit = f'{path}.requests["{name}"]', limits.get(name)
+        is_exact = is_explicit_name(name) or name.startswith(HUGEPAGES_PREFIX)
+        if limit is None:
+            if is_exact:
+                yield WireFault(here, "expected a limit of the same amount: this resource cannot be overcommitted")
+        elif is_exact and nano_of(amount) != nano_of(limit):
+            yield WireFault(here, f"expected as much as the limit of {limit}, got {amount}")
+        elif nano_of(amount) > nano_of(limit):
+            yield WireFault(here, f"expected at most the limit of {limit}, got {amount}")
+
+
+def _key_unless_exists(toleration: Json, path: str) -> Faults:
+    if not toleration.get("key") and toleration.get("operator") != "Exists":
+        yield WireFault(f"{path}.operator", "expected Exists where no key is named")
+
+
+def _is_for_pods(name: str) -> bool:
+    return name in {"cpu", "memory"} or name.startswith(HUGEPAGES_PREFIX)
+
+
+def _is_for_containers(name: str) -> bool:
+    return _is_for_pods(name) or name == "ephemeral-storage" or "/" in name
+
+
+_OF_CONTAINER = all_of(keys(text(_is_for_containers, "a standard resource or a name with a domain")), _amounts)
+_OF_POD = all_of(keys(text(_is_for_pods, "cpu, memory or hugepages for a whole pod")), _amounts)
+_CONTAINER_RESOURCES = all_of(at("requests", _OF_CONTAINER), at("limits", _OF_CONTAINER), _within_limits)
+_PORT = text(lambda port: 0 <= nano_of(port) <= nano_of(65535), "a port up to 65535")
+_CONTAINER = all_of(
+    at("name", DNS_LABEL),
+    at("imagePullPolicy", one_of("Always", "IfNotPresent", "Never")),
+    at("ports.*", at("containerPort", _PORT), at("hostPort", _PORT), at("protocol", one_of("TCP", "UDP", "SCTP"))),
+)
+_NAME_IF_ANY = text(lambda name: not name or has_shape("dns1123Subdomain", name), "a DNS subdomain, such as gpu-1")
+_POD_SPEC = all_of(
+    at("containers.*", _CONTAINER),
+    at("initContainers.*", _CONTAINER),
+    at("restartPolicy", one_of("Always", "OnFailure", "Never")),
+    *(at(field, _NAME_IF_ANY) for field in ("nodeName", "priorityClassName", "runtimeClassName", "serviceAccountName")),
+    unique("resourceClaims.*.name"),
+    at("resourceClaims.*", required("name", DNS_LABEL), _one_source, *(at(one, OBJECT_NAME) for one in CLAIM_SOURCES)),
+    unique("containers.*.name", "initContainers.*.name"),
+    _containers,
+    at("resources", at("requests", _OF_POD), at("limits", _OF_POD)),
+    at("tolerations.*", TOLERATION, _key_unless_exists),
+    # Gt and Lt are behind a feature gate, which a cluster may have on.
+    at("tolerations.*.operator", one_of("Exists", "Equal", "Gt", "Lt")),
+    at("tolerations.*.effect", one_of("NoSchedule", "PreferNoSchedule", "NoExecute")),
+    at("nodeSelector", LABELS),
+    at(f"affinity.nodeAffinity.{REQUIRED}.nodeSelectorTerms.*", NODE_SELECTOR_TERM),
+    at(f"affinity.nodeAffinity.{PREFERRED}.*", WEIGHT, at("preference", NODE_SELECTOR_TERM)),
+    POD_TOPOLOGY,
+    POD_VOLUMES,
+)
+
+
+def pod_spec(labels: Collection[str]) -> Validator:
+    """Return the validator of the spec of a pod with these label keys."""
+    return all_of(_POD_SPEC, label_keys_not_in_selectors(labels)) if labels else _POD_SPEC

@@ -1,0 +1,206 @@
+"""Which pods were evicted, why and for whom: from Events, promises, and the conditions of terminating pods.
+
+The API server drops an Event after an hour, and the others go with their pods, so what has been seen is remembered.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.jobs.failed_starts import NEVER_READY
+from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, POD_GROUP, Job, JobKey
+from dra_scheduling.jobs.staleness import MOVED, STALE
+from dra_scheduling.model import eviction_events as events
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, FAILED, PENDING, PREEMPT, RECLAIM, BindRequest
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.eviction_events import EvictionEvent, victim_annotations
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
+from dra_scheduling.wire import KubernetesObject
+
+MOST_KEPT = 5_000
+REASONS = {
+    events.PREEMPTED: PREEMPT,
+    events.STALE_EVICTED: STALE,
+    events.UNREADY_EVICTED: NEVER_READY,
+    events.FAULTY_EVICTED: DEVICE_FAULT,
+    MOVED: MOVED,
+}
+"""By the reason of an Event, that of the eviction unless the message names another."""
+MEANINGS = {
+    PREEMPT: "A job of higher priority needed the room.",
+    RECLAIM: "Its queue had borrowed, and another queue took back its share.",
+    CONSOLIDATE: "It fits elsewhere, and was moved to make room.",
+    "EvictionByEvictionAPI": "The Eviction API was called, as for draining a node.",
+}
+BY_CONDITION, BY_PROMISE, BY_EVENT = range(3)
+"""The sources, of which a later one knows more."""
+_PREEMPTOR = re.compile(r"Preempted by .*?\bpod ([^/ ]+)/(\S+)(?: on node \S+)? \(reason: (\w+)\)")
+
+
+class Eviction(msgspec.Struct, frozen=True, kw_only=True):
+    """One evicted pod. `owner` is `Kind/name` of its controller; `group` is the PodGroup that it named.
+
+    `job` and `queue` are empty if nothing is left of the job. While it `is_under_way`, the pod still exists.
+    """
+
+    pod: ObjectKey
+    uid: str
+    time: str
+    reason: str
+    message: str
+    preemptor: ObjectKey | None = None
+    node: str = ""
+    owner: str = ""
+    group: str = ""
+    job: JobKey | None = None
+    queue: str = ""
+    is_under_way: bool = False
+    source: int = BY_EVENT
+
+
+class EvictionHistory:
+    """Follows a snapshot: `snapshot.kept(EvictionHistory)`."""
+
+    def __init__(self, snapshot: Snapshot) -> None:
+        self._snapshot = snapshot
+        self._seen: dict[tuple[ObjectKey, str], Eviction] = {}
+        self._by_owner: dict[tuple[str, str], set[ObjectKey]] = {}
+        for kind in (Pod, BindRequest, EvictionEvent):
+            for key, value in snapshot.by_key(kind).items():
+                self._changed(kind, key, None, value)
+        snapshot.watchers.append(self._changed)
+
+    def newest_first(self) -> list[Eviction]:
+        """Return all that are known, each with its job as that is now."""
+        jobs: dict[object, Job | None] = {}
+        pods, found = self._snapshot.by_key(Pod), []
+        for one in sorted(self._seen.values(), key=lambda one: (one.time, one.pod, one.uid), reverse=True):
+            pod = pods.get(one.pod)
+            whose = one.pod if pod else (one.pod.namespace, one.group, one.owner)
+            if whose not in jobs:
+                jobs[whose] = self._job_of(one)
+            job, is_there = jobs[whose], pod is not None and pod.metadata.uid == one.uid and not pod.is_finished
+            # Another pod of the same controller is in the same queue, but a job of its own.
+            key = job.key if job and (pod or job.key.kind != LONE_POD) else None
+            found.append(replace(one, job=key, queue=job.queue if job else "", is_under_way=is_there))
+        return found
+
+    def pods_of(self, namespace: str, owner: str) -> list[ObjectKey]:
+        """Return the pods that a controller (`Kind/name`) has now."""
+        return sorted(self._by_owner.get((namespace, owner), ()))
+
+    def _job_of(self, one: Eviction) -> Job | None:
+        cluster, namespace = self._snapshot.cluster, one.pod.namespace
+        named = (cluster.jobs.get(JobKey(namespace, one.group, kind)) for kind in (POD_GROUP, KUBERNETES_GROUP))
+        if (job := next(filter(None, named), None)) is not None:
+            return job
+        pod = cluster.pod(one.pod) or cluster.pod(min(self._by_owner.get((namespace, one.owner), [one.pod])))
+        return None if pod is None else cluster.jobs.job_of(pod)
+
+    def _changed(
+        self, kind: type, key: ObjectKey, before: KubernetesObject | None, now: KubernetesObject | None
+    ) -> None:
+        if kind is Pod:
+            move_member(self._by_owner, key, _owner_of(before), _owner_of(now))
+        for one in self._read(now):
+            self._note(one)
+
+    def _read(self, value: KubernetesObject | None) -> Iterator[Eviction]:
+        if isinstance(value, Pod):
+            if value.spec.scheduler_name in self._snapshot.arguments.scheduler_names:
+                yield from _of_conditions(value, self._snapshot.now)
+        elif isinstance(value, EvictionEvent):
+            yield from _of_event(value)
+        elif isinstance(value, BindRequest):
+            yield from self._of_promise(value)
+
+    def _of_promise(self, request: BindRequest) -> Iterator[Eviction]:
+        """Yield the victims that the binder has evicted. Until it says so, it may still give up."""
+        promise = request.spec.promise
+        for victim in promise.victims if promise and request.phase != FAILED else ():
+            pod = self._snapshot.by_key(Pod).get(victim.key)
+            pod = pod if pod and pod.metadata.uid == victim.uid else None
+            if promise and (request.phase == PENDING or (pod and pod.metadata.is_deleting)):
+                yield Eviction(
+                    pod=victim.key,
+                    uid=victim.uid,
+                    time=request.status.last_attempt_time or self._snapshot.now,
+                    reason=promise.reason,
+                    message=MEANINGS.get(promise.reason, ""),
+                    preemptor=request.pod_key,
+                    source=BY_PROMISE,
+                    **_places(victim_annotations(pod) if pod else {}),
+                )
+
+    def _note(self, one: Eviction) -> None:
+        known = self._seen.get((one.pod, one.uid), one)
+        best, other = (one, known) if one.source > known.source else (known, one)
+        places = {name: getattr(best, name) or getattr(other, name) for name in ("node", "owner", "group")}
+        self._seen[one.pod, one.uid] = replace(best, **places)
+        if len(self._seen) > MOST_KEPT + MOST_KEPT // 10:
+            self._seen = dict(sorted(self._seen.items(), key=lambda item: item[1].time)[-MOST_KEPT:])
+
+
+def recent_evictions(snapshot: Snapshot) -> list[Eviction]:
+    """Return the evicted pods, the last one first."""
+    return snapshot.kept(EvictionHistory).newest_first()
+
+
+def evictions_of(every: Sequence[Eviction], job: JobKey, pods: Sequence[Pod]) -> list[Eviction]:
+    """Return those of a job with these pods. A lone pod also stands for the earlier pods of its controller."""
+    names = {pod.key for pod in pods}
+    if job.kind != LONE_POD:
+        named = (job.namespace, job.name)
+        return [one for one in every if one.job == job or one.pod in names or (one.pod.namespace, one.group) == named]
+    owners, key = set(map(_owner_of, pods)), ObjectKey(job.namespace, job.name)
+    return [one for one in every if one.pod == key or (one.job is None and (one.pod.namespace, one.owner) in owners)]
+
+
+def _owner_of(pod: KubernetesObject | None) -> tuple[str, str] | None:
+    owner = None if pod is None else pod.metadata.controller
+    return None if pod is None or owner is None else (pod.metadata.namespace, f"{owner.kind}/{owner.name}")
+
+
+def _places(annotations: dict[str, str]) -> dict[str, Any]:
+    names = {"node": events.VICTIM_NODE, "owner": events.VICTIM_OWNER, "group": events.VICTIM_GROUP}
+    return {field: annotations.get(name, "") for field, name in names.items()}
+
+
+def _of_event(event: EvictionEvent) -> Iterator[Eviction]:
+    about = event.involved_object
+    if about.kind != LONE_POD or event.reason not in REASONS:
+        return
+    said = _PREEMPTOR.fullmatch(event.message) if event.reason == events.PREEMPTED else None
+    reason = said[3] if said else REASONS[event.reason]
+    yield Eviction(
+        pod=ObjectKey(about.namespace or event.metadata.namespace, about.name),
+        uid=about.uid,
+        time=event.last_timestamp or event.metadata.creation_timestamp,
+        reason=reason,
+        message=MEANINGS.get(reason, event.message) if said else event.message,
+        preemptor=ObjectKey(said[1], said[2]) if said else None,
+        **_places(event.metadata.annotations),
+    )
+
+
+def _of_conditions(pod: Pod, now: str) -> Iterator[Eviction]:
+    for one in pod.status.conditions:
+        if one.type == DISRUPTION_TARGET and one.status == "True" and (pod.metadata.is_deleting or pod.is_finished):
+            # The time of deletion is the end of the grace period.
+            end = seconds_of(pod.metadata.deletion_timestamp)
+            yield Eviction(
+                pod=pod.key,
+                uid=pod.metadata.uid,
+                time=time_of(min(end - pod.grace_seconds, seconds_of(now))) if end else "",
+                reason=one.reason,
+                message=MEANINGS.get(one.reason, one.message),
+                source=BY_CONDITION,
+                **_places(victim_annotations(pod)),
+            )

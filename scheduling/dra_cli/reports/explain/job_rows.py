@@ -1,0 +1,144 @@
+"""What concerns a pod's whole job: its queues, its gang with the domains that it may be in, and its victims."""
+
+from collections.abc import Collection, Sequence
+from itertools import islice
+
+from dra_cli.reports.eviction_rows import SHOWN, VictimChoice, choice_of, choice_text, job_title, spared_table
+from dra_cli.reports.explain.shared_cache import KeptFindings
+from dra_cli.terminal.output import Block, Table
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import by_steps, other_members
+from dra_scheduling.gangs.domain_choice import CLOSEST
+from dra_scheduling.gangs.job_placement import JobPlacement, place_job
+from dra_scheduling.gangs.topology_domains import required_domains
+from dra_scheduling.jobs.job import Job, MemberGroup
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.actions import SearchResult, find_victims
+from dra_scheduling.victims.preemptor import preemptor_of, refused_among
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+
+MOST_DOMAINS = 20
+"""So many domains are searched one by one; the verdict on the gang covers all."""
+
+
+class GangVerdict(Value, frozen=True, kw_only=True):
+    """A gang's members, and whether its next step fits without victims: anywhere, and in each required domain."""
+
+    minimum: str
+    placed: int
+    pending: int
+    verdict: str
+    level: str
+    domains: dict[str, str]
+    domains_not_shown: int
+
+
+class JobExplanation(Value, frozen=True, kw_only=True):
+    """The job of a pod. `preemption` says whom it evicts or waits for, or why nobody."""
+
+    name: str
+    queue: str | None
+    priority: int
+    preemptible: bool
+    gang: GangVerdict | None
+    preemption: str
+    victims: VictimChoice | None
+
+
+def explain_job(kept: KeptFindings, pod: Pod, settings: EvictionSettings, now: float) -> JobExplanation | None:
+    """Return the job's state at a time in seconds since 1970; None if no queue, group or victim concerns the pod."""
+    cluster = kept.cluster
+    placements, job = cluster.placements, cluster.jobs.job_of(pod)
+    is_ranked = cluster.queues or cluster.jobs.group_of(pod) or job.priority > placements.lowest_priority
+    if not is_ranked or pod.spec.scheduler_name not in cluster.scheduler_names:
+        return None
+    pods = (pod, *other_members(cluster, pod)) if cluster.is_pending(pod) else ()
+    tried = _tried(cluster, pods) if pods else JobPlacement()
+    awaited = promise_text(cluster, pod)
+    search = SearchResult(message=awaited) if awaited else _search(kept, tried, settings, now)
+    victims = None if search.victims is None else choice_of(cluster, search.victims)
+    return JobExplanation(
+        name=job_title(cluster, pod),
+        queue=job.queue if cluster.queues else None,
+        priority=job.priority,
+        preemptible=job.is_preemptible or not (cluster.queues or job.preemptibility),
+        gang=_gang(cluster, job, pods, tried) if job.is_gang else None,
+        preemption=search.message if victims is None else choice_text(victims),
+        victims=victims,
+    )
+
+
+def _tried(cluster: Cluster, pods: Sequence[Pod], nodes: Collection[str] | None = None) -> JobPlacement:
+    with cluster.statement() as trial:
+        return place_job(cluster, trial, pods, by_steps(), nodes)
+
+
+def _search(kept: KeptFindings, tried: JobPlacement, settings: EvictionSettings, now: float) -> SearchResult:
+    cluster = kept.cluster
+    refused = refused_among(cluster, tried.refusals)
+    preemptor = preemptor_of(cluster, refused) if refused and settings.mode is not EvictionMode.OFF else None
+    return SearchResult() if preemptor is None else find_victims(kept.occupants, preemptor, settings, now)
+
+
+def promise_text(cluster: Cluster, pod: Pod) -> str:
+    """Return in words the promise that the pod has or is a victim of; empty if there is none."""
+    placements = cluster.placements
+    for assignment in (one.assignment for one in placements.plans.awaiting(pod.metadata.uid)):
+        if assignment.promise and placements.is_victim(pod.metadata.uid):
+            return f"It is evicted for pod {assignment.pod.key} ({assignment.promise.reason})"
+    own = placements.promise_of(pod.metadata.uid)
+    if own is None or own.assignment.promise is None:
+        return ""
+    held = filter(None, (placements.promise_of(one.metadata.uid) for one in (pod, *other_members(cluster, pod))))
+    victims = (victim for one in held if one.assignment.promise for victim in one.assignment.promise.victims)
+    left = in_short(sorted(str(one.key) for one in victims if placements.takes_room(one.uid)), SHOWN)
+    terms = own.assignment.promise
+    awaited = f"the eviction of {left}" if left else "resources to be released"
+    return (
+        f"Node {own.assignment.node} is promised to it until {terms.expires}; it waits for {awaited} ({terms.reason})"
+    )
+
+
+def _gang(cluster: Cluster, job: Job, pods: Sequence[Pod], tried: JobPlacement) -> GangVerdict:
+    domains = (required_domains(cluster, job) or {}) if pods else {}
+    shown = islice(sorted(domains.items()), MOST_DOMAINS)
+    return GangVerdict(
+        minimum=_minimum(job.root),
+        placed=len(cluster.jobs.placed(job)),
+        pending=sum(cluster.is_pending(one) and not is_stand_in(one) for one in cluster.jobs.members(job)),
+        verdict=_verdict(job, tried) if pods else "",
+        level=job.root.constraint.required_topology_level,
+        domains={
+            name: _verdict(job, _tried(cluster, pods, nodes)).replace(f" {CLOSEST} ({name})", "")
+            for name, nodes in shown
+        },
+        domains_not_shown=max(len(domains) - MOST_DOMAINS, 0),
+    )
+
+
+def _minimum(group: MemberGroup) -> str:
+    below = in_short([f"{child.name}: {_minimum(child)}" for child in group.children], SHOWN)
+    return f"{group.minimum} of ({below})" if below else str(group.minimum)
+
+
+def _verdict(job: Job, tried: JobPlacement) -> str:
+    if tried.refusal is not None:
+        return tried.refusal.message.removeprefix(f"{job.key} ")
+    return f"fits on {in_short(sorted({one.node for one in tried.assignments}), SHOWN)}"
+
+
+def job_blocks(job: JobExplanation) -> list[Block]:
+    """Return the job for people."""
+    terms = (job.queue and f"queue {job.queue}", f"priority {job.priority}", not job.preemptible and "not preemptible")
+    blocks: list[Block] = [f"{job.name}: {', '.join(one for one in terms if isinstance(one, str))}"]
+    if (gang := job.gang) is not None:
+        members = f"Gang with a minimum of {gang.minimum}, {gang.placed} placed and {gang.pending} pending"
+        rest = [(f"{gang.domains_not_shown} more", "")] if gang.domains_not_shown else []
+        blocks += [
+            ": ".join(filter(None, (members, gang.verdict))),
+            Table(headers=(f"REQUIRED {gang.level}", "WITHOUT EVICTIONS"), rows=(*gang.domains.items(), *rest)),
+        ]
+    return [*blocks, *filter(None, [job.preemption]), spared_table([job.victims] if job.victims else [])]

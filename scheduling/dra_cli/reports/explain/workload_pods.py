@@ -1,0 +1,101 @@
+"""The pods that somebody means by a workload, a group or labels."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, subject_of
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.kind_words import means
+from dra_cli.terminal.near_names import near_keys
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import LONE_POD
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import CronJob
+from dra_scheduling.wire import key_of
+
+SHOWN = 5
+
+
+class WorkloadIndex:
+    """The workloads and groups of a snapshot, each with all pods below it.
+
+    A workload of a kind that is not read, such as a JobSet in a cluster, is known from the references to it.
+    """
+
+    def __init__(self, snapshot: Snapshot, cluster: Cluster) -> None:
+        self._source = snapshot.source
+        self._cluster = cluster
+        self._metadata: Mapping[ManifestSubject, ObjectMeta] = {
+            **{ManifestSubject(one.kind, one.key): one.metadata for one in snapshot.workloads},
+            **{subject_of(value): value.metadata for value in snapshot.objects},
+        }
+        self._pods: dict[ManifestSubject, list[Pod]] = {
+            ManifestSubject(one.kind, one.key): [] for one in snapshot.workloads
+        }
+        for value in snapshot.objects:
+            if isinstance(value, (*CONTROLLERS, CronJob)):
+                self._pods[subject_of(value)] = []
+        for job, group in cluster.jobs.groups.items():
+            self._pods[ManifestSubject(job.kind, key_of(group))] = []
+        for pod in snapshot.of(Pod):
+            for owner in self.above(pod):
+                self._pods.setdefault(owner, []).append(pod)
+
+    def above(self, pod: Pod) -> set[ManifestSubject]:
+        """Return the pod's group, its owners, and the owners of those."""
+        job = self._cluster.jobs.job_of(pod).key
+        left = list(self._owners(subject_of(pod)))
+        if job.kind != LONE_POD:
+            left.append(ManifestSubject(job.kind, ObjectKey(job.namespace, job.name)))
+        return self._with_owners(left)
+
+    def metadata_around(self, pod: Pod) -> dict[ManifestSubject, ObjectMeta]:
+        """Return the metadata of the pod, and of what is known of all that is `above` it."""
+        return {
+            one: self._metadata[one] for one in (subject_of(pod), *sorted(self.above(pod))) if one in self._metadata
+        }
+
+    def named(self, word: str, name: str, namespace: str | None) -> tuple[ManifestSubject, list[Pod]]:
+        """Return the workload of this type and name, with its pods. Raises `UnusableInputError`."""
+        of_type = sorted(one for one in self._pods if means(word, one.kind))
+        found = [one for one in of_type if one.key.name == name and namespace in {None, one.key.namespace}]
+        if len({one.key for one in found}) == 1:
+            return found[0], list({pod.key: pod for one in found for pod in self._pods[one]}.values())
+        similar = found or self._near(ObjectKey(namespace or "", name), of_type) or of_type
+        message = f"expected {'one' if found else 'a'} workload that is there{_such_as(similar)}"
+        subject = f"{of_type[0].kind if of_type else word} {ObjectKey(namespace or '', name)}"
+        raise UnusableInputError(InputProblem(self._source, subject, "-", message))
+
+    def labels_around(self, subject: ManifestSubject) -> list[Mapping[str, str]]:
+        """Return the labels of a group, of its pods, and of all that owns either."""
+        pods = self._pods.get(subject, ())
+        related = self._with_owners([subject, *map(subject_of, pods)])
+        return [self._metadata[one].labels for one in related if one in self._metadata]
+
+    def _near(self, key: ObjectKey, of_type: Sequence[ManifestSubject]) -> list[ManifestSubject]:
+        """Return what has this name, whatever its type; else what has a similar one, of that type if there is any."""
+        every = sorted(self._pods)
+        among = [one for one in every if one.key.name == key.name] or of_type or every
+        keys = near_keys(key, {one.key for one in among})
+        return [one for near in keys[:SHOWN] for one in among if one.key == near]
+
+    def _with_owners(self, left: list[ManifestSubject]) -> set[ManifestSubject]:
+        found = set[ManifestSubject]()
+        while left:
+            if (one := left.pop()) not in found:
+                found.add(one)
+                left += self._owners(one)
+        return found
+
+    def _owners(self, subject: ManifestSubject) -> Iterator[ManifestSubject]:
+        metadata = self._metadata.get(subject)
+        for owner in metadata.owner_references if metadata is not None else ():
+            yield ManifestSubject(owner.kind, ObjectKey(subject.key.namespace, owner.name))
+
+
+def _such_as(subjects: Iterable[ManifestSubject]) -> str:
+    names = [str(one) for one in subjects]
+    return f", such as {in_short(names, SHOWN)}" if names else ""

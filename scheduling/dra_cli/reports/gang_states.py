@@ -1,0 +1,156 @@
+"""The state of groups and other jobs as values. Tables, JSON and web pages are renderings of them."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_cli.reports.fault_rows import FaultRecord, fault_records
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import written_reason, written_state
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.status.fault_messages import NOT_HEALTHY, TAINTED
+from dra_scheduling.cycle.status.group_status import BEING_BOUND, NO_PODS, PENDING, SCHEDULED, group_report
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey, MemberGroup
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.conditions import condition_of
+from dra_scheduling.model.crds.podgroups import PriorityClass
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+
+class SubgroupState(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
+    """A group or one of its subgroups. `required` and `preferred` are levels of a topology."""
+
+    name: str
+    minimum: int
+    pods: int
+    placed: int
+    nodes: tuple[str, ...]
+    required: str
+    preferred: str
+    sub_groups: tuple["SubgroupState", ...]
+
+
+class GangState(msgspec.Struct, frozen=True, kw_only=True):
+    """A job; `placed` and `pending` are pods. Only a valid group has a `tree`. `priority` is None if it is hidden."""
+
+    key: JobKey
+    queue: str
+    priority: int | None
+    status: str
+    message: str
+    owner: str = ""
+    placed: int = 0
+    pending: int = 0
+    created: str = ""
+    tree: SubgroupState | None = None
+    faults: tuple[FaultRecord, ...] | None = None
+
+
+def gang_states(cluster: Cluster, waiting: Mapping[ObjectKey, PodCondition]) -> list[GangState]:
+    """Return each PodGroup, and each that pods wait for; `waiting` are decisions about pending pods."""
+    jobs = cluster.jobs
+    found = {job.key: _of_group(cluster, job, waiting) for job in jobs if job.key in jobs.groups}
+    for pod in cluster.pending():
+        membership = jobs.membership(pod)
+        if membership is not None and membership.job not in jobs.groups and (job := jobs.job_of(pod)).fault is not None:
+            known = found.get(membership.job) or _state(membership.job, job, job.fault.reason, job.fault.message)
+            found[membership.job] = replace(known, pending=known.pending + 1)
+    return [found[key] for key in sorted(found)]
+
+
+def state_of_pods(cluster: Cluster, job: Job, pending: Sequence[Pod]) -> GangState:
+    """Return a waiting job that has no PodGroup: a lone pod, or pods that only share an owner."""
+    member, why = cluster.jobs.membership(pending[0]), written_reason(pending)
+    owner = member.owner if member else pending[0].metadata.controller
+    return replace(
+        _state(job.key, job, *((why.reason, why.message) if why else (PENDING, "no decision yet"))),
+        owner=f"{owner.kind}/{owner.name}" if owner and owner.name else "",
+        placed=len(cluster.jobs.places(job)),
+        pending=len(pending),
+        created=min(pod.metadata.creation_timestamp for pod in pending),
+    )
+
+
+def job_state(snapshot: Snapshot, key: JobKey) -> GangState | None:
+    """Return a PodGroup or a waiting job as `dra gangs` shows it, None for anything else."""
+    cluster, jobs = snapshot.cluster, snapshot.cluster.jobs
+    job = jobs.get(key)
+    if job is not None and key in jobs.groups:
+        return as_seen(snapshot, _of_group(cluster, job, {}))
+    if key.kind == LONE_POD and (pod := cluster.pod(ObjectKey(key.namespace, key.name))):
+        job = jobs.job_of(pod)
+    pending = list(filter(cluster.is_pending, jobs.members(job))) if job and job.key == key else []
+    if job is None or not pending:
+        return None
+    state = state_of_pods(cluster, job, pending)
+    return state if job.fault is None else replace(state, status=job.fault.reason, message=job.fault.message)
+
+
+def as_seen(snapshot: Snapshot, state: GangState) -> GangState:
+    """Return a group with what the scheduler wrote in place of what follows from objects that the user may not read."""
+    jobs = snapshot.cluster.jobs
+    job = jobs.get(state.key)
+    if not snapshot.is_partial or job is None or job.key not in jobs.groups:
+        return state
+    if job.priority_class and PriorityClass in snapshot.unseen:
+        state = replace(state, priority=None)
+    noted = condition_of(jobs.groups[job.key].status.conditions, DEVICE_FAULT)
+    if state.status in {SCHEDULED, TAINTED, NOT_HEALTHY} and noted is not None:
+        return replace(state, status=noted.reason, message=noted.message)
+    if state.status in {TAINTED, NOT_HEALTHY, SCHEDULED, BEING_BOUND, NO_PODS}:
+        return state
+    written = written_state(snapshot.cluster, job)
+    return replace(state, status=written.reason, message=written.message)
+
+
+def _state(key: JobKey, job: Job, status: str, message: str) -> GangState:
+    return GangState(key=key, queue=job.queue, priority=job.priority, status=status, message=message)
+
+
+def _of_group(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GangState:
+    jobs = cluster.jobs
+    report, group = group_report(cluster, job, waiting), jobs.groups[job.key]
+    state = report.stale or report.scheduled
+    if report.fault is not None and state.is_true and report.stale is None:
+        # Only the operator knows its settings, and so why a pod is not evicted.
+        noted = condition_of(group.status.conditions, DEVICE_FAULT)
+        state = noted if noted is not None and noted.message.startswith(report.fault.message) else report.fault
+    if state.reason == PENDING:
+        written = (one for one in group.status.conditions if one.type.endswith(SCHEDULED) and not one.is_true)
+        state = next(written, state)
+    nodes: dict[str, list[str]] = {}
+    for pod in jobs.placed(job):
+        nodes.setdefault(jobs.leaf_of(job, pod), []).append(cluster.placements.node_of(pod.key))
+    pods = Counter(jobs.leaf_of(job, pod) for pod in filter(_is_active, jobs.members(job)))
+    return replace(
+        _state(job.key, job, state.reason, state.message),
+        owner=next((f"{one.kind}/{one.name}" for one in group.metadata.owner_references), ""),
+        placed=report.placed,
+        pending=report.pending,
+        created=group.metadata.creation_timestamp,
+        tree=None if job.fault else _tree(job.root, pods, nodes),
+        faults=tuple(fault_records(cluster, jobs.members(job))) if report.fault else None,
+    )
+
+
+def _is_active(pod: Pod) -> bool:
+    return not (pod.is_finished or pod.metadata.is_deleting or is_stand_in(pod))
+
+
+def _tree(group: MemberGroup, pods: Counter[str], nodes: Mapping[str, list[str]]) -> SubgroupState:
+    used = [node for leaf in group.leaves() for node in nodes.get(leaf.name, ())]
+    return SubgroupState(
+        name=group.name,
+        minimum=group.minimum,
+        pods=sum(pods[leaf.name] for leaf in group.leaves()),
+        placed=len(used),
+        nodes=tuple(sorted(set(used))),
+        required=group.constraint.required_topology_level,
+        preferred=group.constraint.preferred_topology_level,
+        sub_groups=tuple(_tree(child, pods, nodes) for child in group.children),
+    )

@@ -1,0 +1,104 @@
+"""Places in line, expected starts and reservations in the listings of `dra`."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from msgspec.structs import replace
+
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.output import counted
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.holds.backfill_reservations import DEFAULT_WAIT
+from dra_scheduling.cycle.status.expected_starts import Forecast
+from dra_scheduling.cycle.status.queue_positions import LinePlaces, line_places, place_of, stored_place
+from dra_scheduling.cycle.status.waiting_jobs import waiting_line
+from dra_scheduling.gangs.stand_ins import standing_in
+from dra_scheduling.model.crds.podgroups import LinePlace
+
+COMMAND_STEPS = 200_000
+"""A command holds up no scheduling, so it plays a longer line than the operator."""
+PAGE_STEPS, LEAST_STEPS = 12_000, 6_000
+"""Each pod and node counts as a step: a forecast first asks every running pod when it ends."""
+FORECAST_SECONDS = 30
+SHOWN_IN_LINE = 10
+SHOWN_NODES = 2
+
+
+def places_in(cluster: Cluster, now: str, steps: int = COMMAND_STEPS) -> LinePlaces:
+    """Return the places of all waiting jobs at a time (RFC 3339), by the operator's default settings."""
+    return line_places(cluster, seconds_of(now), DEFAULT_WAIT, steps)
+
+
+def places_of(snapshot: Snapshot, steps: int = COMMAND_STEPS) -> LinePlaces:
+    """Return the places of the waiting jobs; for a user who may not see the whole line, the stored ones."""
+    cluster = snapshot.cluster
+    if snapshot.is_partial:
+        line = waiting_line(cluster)
+        return LinePlaces(line, {key: one for key in line if (one := stored_place(cluster, key))}, Forecast())
+    # A leader starts only with room for the pods that are created after it.
+    with standing_in(cluster, cluster.pending()):
+        return places_in(cluster, snapshot.now, steps)
+
+
+def bounded_places(snapshot: Snapshot) -> LinePlaces:
+    """Return the places in the time that a web page has. Starts beyond a short forecast are those that are stored."""
+    kept, period = snapshot.kept(_by_period, object), int(seconds_of(snapshot.now) // FORECAST_SECONDS)
+    if period not in kept:
+        kept.clear()
+        kept[period] = _bounded(snapshot)
+    return kept[period]
+
+
+def _by_period(_: Snapshot) -> dict[int, LinePlaces]:
+    return {}
+
+
+def _bounded(snapshot: Snapshot) -> LinePlaces:
+    cluster = snapshot.cluster
+    steps = PAGE_STEPS - len(cluster.placements.pods) - len(cluster.nodes)
+    if snapshot.is_partial or steps >= LEAST_STEPS:
+        found = places_of(snapshot, steps)
+    else:
+        line, now = waiting_line(cluster), seconds_of(snapshot.now)
+        places = {key: place_of(cluster, one, {}, now) for key, one in line.items()}
+        found = LinePlaces(line, places, Forecast({}, is_cut=True))
+    for key, place in found.places.items() if found.forecast.is_cut else ():
+        if not place.expected_start and (stored := stored_place(cluster, key)):
+            found.places[key] = replace(place, expected_start=stored.expected_start)
+    return found
+
+
+def place_fields(place: LinePlace | None) -> dict[str, object]:
+    """Return a place as JSON has it."""
+    known = place or LinePlace()
+    return {
+        "position": known.position or None,
+        "expectedStart": known.expected_start or None,
+        "reservedNodes": list(known.reserved_nodes),
+    }
+
+
+def place_columns(records: Sequence[Mapping[str, Any]], now: str) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
+    """Return the headers, and the cells of each record with `place_fields`. The last two only if they say anything."""
+    columns = {
+        "POSITION": [str(one["position"] or "") for one in records],
+        "EXPECTED START": [start_text(one["expectedStart"] or "", now) for one in records],
+        "RESERVED": [in_short(one["reservedNodes"], SHOWN_NODES) for one in records],
+    }
+    shown = {header: cells for header, cells in columns.items() if header == "POSITION" or any(cells)}
+    return tuple(shown), [tuple(cell or "-" for cell in row) for row in zip(*shown.values(), strict=True)]
+
+
+def start_text(start: str, now: str) -> str:
+    """Return an expected start with the wait until then; empty for none."""
+    if not start:
+        return ""
+    return "now" if seconds_of(start) <= seconds_of(now) + 1 else f"{start} (in {age_text(now, start)})"
+
+
+def not_shown(jobs: int) -> list[str]:
+    """Return the line that follows a table which leaves out so many jobs; none for 0."""
+    return [f"{counted(jobs, 'more waiting job')} not shown (use -o wide)"] if jobs else []

@@ -1,0 +1,166 @@
+"""The state of queues as values. Tables, JSON and web pages are renderings of them."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+import msgspec
+
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.sources.written_state import written_figures
+from dra_scheduling.charges.capacity import ResourceView
+from dra_scheduling.charges.unlisted_classes import by_resource, unlisted_classes, unlisted_in
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.slices import DeviceClass
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES
+from dra_scheduling.queues.queue_status import QueueFigures, figures_of
+from dra_scheduling.queues.queue_tree import ROOT, QueueTree
+from dra_scheduling.queues.resource_shares import past_usage
+from kube_cel.quantity import NANO_PER_UNIT
+
+
+class QueueAmounts(msgspec.Struct, frozen=True, kw_only=True):
+    """One resource of a queue, in the units of `Amounts`. `past_usage` is None without time-based shares."""
+
+    name: str
+    quota: int
+    limit: int
+    weight: float
+    fair_share: int
+    allocated: int
+    non_preemptible: int
+    requested: int
+    past_usage: float | None
+
+    @property
+    def borrowed(self) -> int:
+        """What is allocated above the quota."""
+        return max(self.allocated - self.quota, 0)
+
+    @property
+    def unused(self) -> int:
+        """What is left of a finite quota."""
+        return max(self.quota - self.allocated, 0) if self.quota < INFINITE else 0
+
+
+class QueueSummary(msgspec.Struct, frozen=True, kw_only=True):
+    """A Queue, or a name that pods use for one. `path` goes up to the top, and is empty if that is not reached."""
+
+    name: str
+    parent: str
+    path: tuple[str, ...]
+    children: tuple[str, ...]
+    exists: bool
+    created: str
+    resources: tuple[QueueAmounts, ...]
+    problems: tuple[str, ...]
+
+    @property
+    def notable(self) -> tuple[QueueAmounts, ...]:
+        """The resources that the queue uses, asks for or has a quota of; without any, GPUs."""
+        used = tuple(one for one in self.resources if one.requested or one.allocated or 0 < one.quota < INFINITE)
+        return used or tuple(one for one in self.resources if one.name == GPU)
+
+
+class QueueLoan(NamedTuple):
+    """The children of `parent` that are above their quota of a resource, and those that leave some of theirs unused."""
+
+    parent: str
+    resource: str
+    borrowers: tuple[tuple[str, QueueAmounts], ...]
+    lenders: tuple[tuple[str, QueueAmounts], ...]
+
+    @property
+    def from_outside(self) -> int:
+        """What the unused quota of the siblings does not cover."""
+        return max(sum(one.borrowed for _, one in self.borrowers) - sum(one.unused for _, one in self.lenders), 0)
+
+
+def queue_states(cluster: Cluster, names: Collection[str]) -> tuple[QueueSummary, ...]:
+    """Return the state of these queues."""
+    unlisted = unlisted_classes(cluster.charges.device_views(), cluster.classes)
+    return tuple(_state(cluster.queues, one) for one in _figures(cluster, names, unlisted))
+
+
+def seen_queue_states(snapshot: Snapshot, names: Collection[str]) -> tuple[QueueSummary, ...]:
+    """Return the state of these queues; for a user who may not see all pods, with the amounts of their status."""
+    cluster, tree = snapshot.cluster, snapshot.cluster.queues
+    known = snapshot.kept(_unlisted_by_view, DeviceClass)
+    views = cluster.charges.device_views()
+    found = {view: known[view] if view in known else unlisted_in(view, cluster.classes) for view in views}
+    known.clear()
+    known.update(found)
+
+    def seen(one: QueueFigures) -> QueueFigures:
+        stored: Queue | None = tree.objects.get(one.name) if snapshot.is_partial else None
+        return one if stored is None else written_figures(tree, one, stored.status)
+
+    return tuple(_state(tree, seen(one)) for one in _figures(cluster, names, by_resource(found)))
+
+
+def tree_lines(tree: QueueTree, named: Iterable[str], top: str | None = None) -> dict[str, str]:
+    """Return all queues or those from `top` down, each with its line of the tree. Missing `named` ones come last."""
+    names = {*tree.objects, *named}
+    tops = [top] if top is not None else [*sorted(tree.children(ROOT)), *sorted(names - tree.attached.keys())]
+    return dict(line for name in tops for line in ((name, name), *_branches(tree, name, "")))
+
+
+def queue_loans(states: Sequence[QueueSummary]) -> list[QueueLoan]:
+    """Return who borrows among which siblings. CPU and memory count only where one of them has a quota of it."""
+    siblings: dict[tuple[str, str], list[tuple[str, QueueAmounts]]] = {}
+    for state in states:
+        for one in state.resources if state.path else ():
+            siblings.setdefault((state.parent, one.name), []).append((state.name, one))
+    loans = (
+        QueueLoan(*key, tuple(one for one in some if one[1].borrowed), tuple(one for one in some if one[1].unused))
+        for key, some in siblings.items()
+        if key[1] not in NODE_RESOURCES or any(0 < one.quota < INFINITE for _, one in some)
+    )
+    return [one for one in loans if one.borrowers]
+
+
+def _unlisted_by_view(_: Snapshot) -> dict[ResourceView, frozenset[str]]:
+    return {}
+
+
+def _figures(cluster: Cluster, names: Collection[str], unlisted: Mapping[str, Collection[str]]) -> list[QueueFigures]:
+    if not names:
+        return []
+    table = cluster.shares.current()
+    return [figures_of(table, name, cluster.classes.classes, unlisted) for name in names]
+
+
+def _branches(tree: QueueTree, parent: str, indent: str) -> Iterator[tuple[str, str]]:
+    children = sorted(name for name in tree.children(parent) if name in tree.attached)
+    for name in children:
+        branch, below = ("└─ ", "   ") if name == children[-1] else ("├─ ", "│  ")
+        yield name, indent + branch + name
+        yield from _branches(tree, name, indent + below)
+
+
+def _state(tree: QueueTree, one: QueueFigures) -> QueueSummary:
+    stored, terms = tree.objects.get(one.name), tree.terms(one.name)
+    resources = (
+        QueueAmounts(
+            name=name,
+            quota=quota,
+            limit=one.limit[name],
+            weight=terms.allowance(name).weight / NANO_PER_UNIT,
+            fair_share=one.fair_share[name],
+            allocated=one.allocated[name],
+            non_preemptible=one.non_preemptible[name],
+            requested=one.requested[name],
+            past_usage=None if tree.usage is None else past_usage(tree.usage, terms, name) / NANO_PER_UNIT,
+        )
+        for name, quota in one.deserved.items()
+    )
+    return QueueSummary(
+        name=one.name,
+        parent=tree.written_terms(one.name).parent,
+        path=tree.attached.get(one.name, ()),
+        children=one.children,
+        exists=stored is not None,
+        created=stored.metadata.creation_timestamp if stored else "",
+        resources=tuple(resources),
+        problems=tuple(map(str, (*one.errors, *one.warnings))) if stored else ("it does not exist",),
+    )

@@ -1,0 +1,220 @@
+"""The cluster that a replay starts with: that of the files without its workloads, with other nodes and quotas."""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import count, cycle, islice
+from math import inf
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from dra_cli.commands.simulate.job_flags import AmountChange
+from dra_cli.emulation.admission import HOSTNAME
+from dra_cli.manifests.identity import with_uid
+from dra_cli.manifests.load import Loaded, Manifest
+from dra_cli.terminal.near_names import name_among
+from dra_cli.terminal.output import counted
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, INSTANCE_TYPE_LABEL, ZONE_LABEL, Expanded, expand
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.eviction_records import EvictionRecord
+from dra_scheduling.model.crds.holds import HoldSet
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.crds.queues import NO_LIMIT, DeviceQuota, Queue, QueueResource, QueueResources
+from dra_scheduling.model.pods import NODE_POOL_LABEL, Node, NodeStatus, Pod, claim_keys
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.model.storage import CSINode
+from dra_scheduling.model.workloads import BatchJob
+from dra_scheduling.nodeclaims.termination import is_tied_to_node
+from dra_scheduling.wire import KubernetesObject
+
+Objects = Sequence[KubernetesObject]
+Terms = TypeVar("Terms", QueueResource, DeviceQuota)
+SHOWN = 6
+
+
+def overlaid(base: Loaded, overlay: Loaded, namespace: str) -> Loaded:
+    """Return the manifests of both. One of the overlay replaces one of the same kind and name."""
+
+    def identity(manifest: Manifest) -> str:
+        metadata = manifest.raw.get("metadata")
+        if not isinstance(metadata, Mapping) or not metadata.get("name"):
+            return str(id(manifest))
+        return repr((manifest.raw.get("kind"), metadata.get("namespace") or namespace, metadata.get("name")))
+
+    replaced = set(map(identity, overlay.manifests))
+    return replace(
+        base,
+        manifests=(*(one for one in base.manifests if identity(one) not in replaced), *overlay.manifests),
+        problems=(*base.problems, *overlay.problems),
+        warnings=(*base.warnings, *overlay.warnings),
+    )
+
+
+def without_workloads(objects: Objects, *, keeps_running: bool) -> list[KubernetesObject]:
+    """Return the objects without pods and what they hold. Those of DaemonSets stay, and if wanted all running ones."""
+    running = (one for one in objects if isinstance(one, Pod) and one.spec.node_name and not one.is_finished)
+    pods = [pod for pod in running if is_tied_to_node(pod) or (keeps_running and not pod.metadata.is_deleting)]
+    uids, claims = {pod.metadata.uid for pod in pods}, {key for pod in pods for key in claim_keys(pod).values()}
+
+    def stays(value: KubernetesObject) -> bool:
+        match value:
+            case Pod():
+                return value.metadata.uid in uids
+            case ResourceClaim():
+                return value.key in claims or any(one.uid in uids for one in value.status.reserved_for)
+            case PodGroup() | BatchJob():
+                return keeps_running
+            case _:
+                return not isinstance(value, BindRequest | HoldSet | EvictionRecord)
+
+    return list(filter(stays, objects))
+
+
+def without_nodes(objects: Objects, names: Iterable[str]) -> list[KubernetesObject]:
+    """Return the objects without these nodes and what is on them. Raises `UnusableInputError` for an unknown one."""
+    gone = set(names)
+    if unknown := sorted(gone.difference(one.name for one in objects if isinstance(one, Node))):
+        message = "expected a node that is there"
+        raise UnusableInputError(*(InputProblem("--without-node", f"Node {name}", "-", message) for name in unknown))
+    return [one for one in objects if _node_of(one) not in gone]
+
+
+def with_nodes(objects: Objects, change: AmountChange) -> list[KubernetesObject]:
+    """Return the objects with copies of nodes, or without the last ones.
+
+    They are of the kind that the change names, or else of the commonest kind with devices.
+    """
+    kinds = _kinds(objects)
+    like = _like(objects, kinds, change.name)
+    pool = like if change.name else [*(name for name in kinds if name not in like), *like]
+    there = [name for name in pool if name in kinds]
+    more = int(change.applied_to(len(there))) - len(there)
+    if -more > len(there):
+        raise _refusal("--nodes", f"expected to remove at most {counted(len(there), 'node')}, got {-more}")
+    if more <= 0:
+        return without_nodes(objects, there[len(there) + more :])
+    parts: dict[str, list[KubernetesObject]] = {name: [] for name in like}
+    for one in objects:
+        if (name := _node_of(one)) in parts and not isinstance(one, NodeClaim):
+            parts[name].append(one)
+    patterns = list(parts.values()) or [_of_type(objects, change.name)]
+    taken = {one.name for one in objects if isinstance(one, Node)}
+    names = islice((name for number in count(1) if (name := f"added-{number:04d}") not in taken), more)
+    return [*objects, *(one for name, own in zip(names, cycle(patterns), strict=False) for one in _copies(own, name))]
+
+
+def with_terms(objects: Objects, field: str, change: AmountChange) -> list[KubernetesObject]:
+    """Return the objects with another `quota` or `limit` of GPUs for a queue."""
+    queues = {one.name: one for one in objects if isinstance(one, Queue)}
+    if (queue := queues.get(name_among(change.name, queues) or "")) is None:
+        known = in_short(sorted(queues), SHOWN) or "there is none"
+        raise _refusal(f"--{field}", f"expected a Queue of the files ({known}), got {change.name!r}")
+    spec, resources = queue.spec, queue.spec.resources or QueueResources()
+    if resources.gpu is None and len(spec.device_resources) == 1:
+        spec = replace(spec, device_resources=(_changed(spec.device_resources[0], field, change),))
+    else:
+        terms = resources.gpu or QueueResource(limit=NO_LIMIT, over_quota_weight=1.0)
+        spec = replace(spec, resources=replace(resources, gpu=_changed(terms, field, change)))
+    return [replace(queue, spec=spec) if one is queue else one for one in objects]
+
+
+def _changed(terms: Terms, field: str, change: AmountChange) -> Terms:
+    """Return the terms with one number changed, and with the other moved so that the quota is within the limit."""
+    quota, limit = (inf if one == NO_LIMIT else one for one in (terms.quota, terms.limit))
+    if field == "quota":
+        quota = change.applied_to(quota)
+        limit = max(limit, quota)
+    else:
+        limit = change.applied_to(limit)
+        quota = min(limit, quota)
+    if quota < 0:
+        raise _refusal(f"--{field}", f"expected at least 0 GPUs for queue {change.name}, got {quota:g}")
+    return replace(terms, quota=NO_LIMIT if quota == inf else quota, limit=NO_LIMIT if limit == inf else limit)
+
+
+def _node_of(value: KubernetesObject) -> str:
+    match value:
+        case Node() | CSINode():
+            return value.metadata.name
+        case ResourceSlice() | Pod():
+            return value.spec.node_name
+        case NodeClaim():
+            return value.status.node_name
+        case _:
+            return ""
+
+
+def _kinds(objects: Objects) -> dict[str, tuple[object, ...]]:
+    """Return the instance type and the numbers of devices by node. If some nodes have devices, others are left out."""
+    nodes = sorted((one for one in objects if isinstance(one, Node)), key=lambda one: one.name)
+    devices = {
+        node.name: Counter({name: one.nano for name, one in node.status.allocatable.items() if is_explicit_name(name)})
+        for node in nodes
+    }
+    for one in objects:
+        if isinstance(one, ResourceSlice) and one.spec.node_name in devices:
+            devices[one.spec.node_name][one.spec.driver] += len(one.spec.devices)
+    return {
+        node.name: (node.metadata.labels.get(INSTANCE_TYPE_LABEL, ""), *sorted((+devices[node.name]).items()))
+        for node in [one for one in nodes if +devices[one.name]] or nodes
+    }
+
+
+def _like(objects: Objects, kinds: Mapping[str, tuple[object, ...]], name: str) -> list[str]:
+    """Return the nodes to copy. There are none of an instance type that only an InstanceType describes."""
+    if name in kinds:
+        return [one for one, kind in kinds.items() if kind == kinds[name]]
+    if name:
+        return [one for one, kind in kinds.items() if kind[0] == name]
+    if not kinds:
+        raise _refusal("--nodes", "expected a Node in the files, or an instance type, as in +8:p5.48xlarge")
+    commonest = Counter(kinds.values()).most_common(1)[0][0]
+    usable = {one.name for one in objects if isinstance(one, Node) and _is_healthy(one)}
+    like = [one for one, kind in kinds.items() if kind == commonest]
+    return [one for one in like if one in usable] or like
+
+
+def _is_healthy(node: Node) -> bool:
+    return not node.spec.unschedulable and (node.ready is None or node.ready.status == "True")
+
+
+def _of_type(objects: Objects, name: str) -> list[KubernetesObject]:
+    types = {one.instance_type: one for one in objects if isinstance(one, InstanceType)}
+    expanded = expand(types[name]) if name in types else None
+    if not isinstance(expanded, Expanded):
+        known = in_short([*sorted(types), *_kinds(objects)], SHOWN)
+        raise _refusal("--nodes", f"expected a node with devices or a valid instance type ({known}), got {name!r}")
+    offering = min(expanded.offerings, key=lambda one: one.capacity_type != "on-demand")
+    labels = {**expanded.labels, ZONE_LABEL: offering.zone, CAPACITY_TYPE_LABEL: offering.capacity_type}
+    status = NodeStatus(expanded.offered, expanded.capacity, declared_features=expanded.declared_features)
+    return [Node(ObjectMeta(name=name, labels=labels), status=status), *expanded.slices_for_node(name, node_uid="")]
+
+
+def _copies(objects: Objects, node: str) -> Iterator[KubernetesObject]:
+    """Yield a node under a new name, with its slices and its daemons that have no claims."""
+    for value in objects:
+        meta = replace(value.metadata, name=f"{node}-{value.metadata.name}", uid="")
+        match value:
+            case Node():
+                labels = {key: text for key, text in meta.labels.items() if key != NODE_POOL_LABEL} | {HOSTNAME: node}
+                spec = replace(value.spec, provider_id="")
+                yield with_uid(Node(replace(meta, name=node, labels=labels, owner_references=()), spec, value.status))
+            case ResourceSlice():
+                pool = replace(value.spec.pool, name=f"{node}-{value.spec.pool.name}")
+                slice_spec = replace(value.spec, node_name=node, pool=pool)
+                yield with_uid(replace(value, metadata=replace(meta, owner_references=()), spec=slice_spec))
+            case Pod() if is_tied_to_node(value) and not value.has_claims:
+                yield with_uid(Pod(meta, replace(value.spec, node_name=node), value.status))
+            case _:
+                continue
+
+
+def _refusal(flag: str, message: str) -> UnusableInputError:
+    return UnusableInputError(InputProblem(flag, "", "", message))

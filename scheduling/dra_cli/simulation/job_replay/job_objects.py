@@ -1,0 +1,112 @@
+"""The objects that stand for a row: a Job that survives any eviction, its PodGroup, and pods with their claims."""
+
+from collections.abc import Iterator, Sequence
+from math import ceil
+
+from dra_cli.emulation.claim_controller import ClaimMaker
+from dra_cli.manifests.identity import owned_by, with_uid
+from dra_cli.simulation.job_replay.job_shapes import JobShapes, PodSize
+from dra_cli.simulation.job_tables.rows import JobRow
+from dra_cli.simulation.simulated_api import SimulatedApi
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.extended_resources.resource_names import is_explicit_name
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.claims import (
+    EXACT_COUNT,
+    DeviceClaim,
+    DeviceRequest,
+    ExactDeviceRequest,
+    ResourceClaimSpec,
+    ResourceClaimTemplate,
+    ResourceClaimTemplateSpec,
+)
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION, PodGroup, PodGroupSpec
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import (
+    Container,
+    ContainerResourceClaim,
+    Pod,
+    PodResourceClaim,
+    PodSpec,
+    ResourceRequirements,
+)
+from dra_scheduling.model.workloads import BatchJob, BatchJobSpec
+from dra_scheduling.wire import KubernetesObject
+from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT, Family, Quantity
+
+NAMESPACE = "replay"
+CLAIM = "gpus"
+NO_BACKOFF_LIMIT = 2**31 - 1
+
+
+def job_name(index: int) -> str:
+    """Return the name of a row's Job and PodGroup. Names sort as the jobs arrive, which decides within one second."""
+    return f"job-{index:07d}"
+
+
+class JobObjects:
+    """Makes the objects of jobs, at the time of the API."""
+
+    def __init__(self, api: SimulatedApi, shapes: JobShapes) -> None:
+        self._api, self._shapes = api, shapes
+        self._templates: dict[ObjectKey, ResourceClaimTemplate] = {}
+
+    def owners(self, index: int, row: JobRow, pods: int) -> tuple[BatchJob, PodGroup]:
+        """Return the Job and the PodGroup of a row."""
+        meta = ObjectMeta(name=job_name(index), namespace=NAMESPACE, creation_timestamp=time_of(self._api.time))
+        job = BatchJob(meta, BatchJobSpec(parallelism=pods, completions=pods, backoff_limit=NO_BACKOFF_LIMIT))
+        queue = self._shapes.queues[row.queue] if self._api.cluster.queues else ""
+        return with_uid(job), with_uid(PodGroup(meta, PodGroupSpec(min_member=pods, queue=queue)))
+
+    def members(self, job: BatchJob, row: JobRow, sizes: Sequence[PodSize], run: int) -> Iterator[KubernetesObject]:
+        """Yield pods in the order of `sizes`, after their templates and claims. Each `run` has names of its own."""
+        name, now, owners = job.metadata.name, time_of(self._api.time), (owned_by(job),)
+        device_class = self._shapes.classes[row.device_class] if row.gpus else ""
+        specs = {size: self._spec(row, size, device_class) for size in dict.fromkeys(sizes)}
+        for size, spec in specs.items():
+            for entry in spec.resource_claims:
+                key = ObjectKey(NAMESPACE, entry.resource_claim_template_name)
+                if key not in self._templates:
+                    self._templates[key] = _template(key, device_class, size.gpus)
+                    yield self._templates[key]
+        maker, pods = ClaimMaker({}, self._templates, {}), []
+        for number, size in enumerate(sizes):
+            meta = ObjectMeta(
+                name=f"{name}-{run}-{number}",
+                namespace=NAMESPACE,
+                creation_timestamp=now,
+                annotations={POD_GROUP_ANNOTATION: name},
+                owner_references=owners,
+            )
+            pods.append(maker.serve(with_uid(Pod(meta, specs[size]))))
+        yield from maker.claims.values()
+        yield from pods
+
+    def _spec(self, row: JobRow, size: PodSize, device_class: str) -> PodSpec:
+        requests = {
+            "cpu": Quantity(size.cpu * NANO_PER_MILLI),
+            "memory": Quantity(size.memory * NANO_PER_UNIT, Family.BINARY),
+        }
+        limits = {device_class: Quantity(size.gpus * NANO_PER_UNIT)} if is_explicit_name(device_class) else {}
+        templates = (f"{device_class}-{size.gpus}",) if device_class and not limits else ()
+        resources = ResourceRequirements(
+            requests={name: amount for name, amount in requests.items() if amount.nano} | limits,
+            limits=limits,
+            claims=tuple(ContainerResourceClaim(CLAIM) for _ in templates),
+        )
+        return PodSpec(
+            scheduler_name=min(self._api.cluster.scheduler_names),
+            restart_policy="Never",
+            containers=(Container("main", resources),),
+            resource_claims=tuple(PodResourceClaim(CLAIM, resource_claim_template_name=one) for one in templates),
+            tolerations=self._shapes.tolerations if size.gpus else (),
+            priority=row.priority,
+            active_deadline_seconds=ceil(row.time_limit) if row.time_limit else None,
+        )
+
+
+def _template(key: ObjectKey, device_class: str, count: int) -> ResourceClaimTemplate:
+    exactly = ExactDeviceRequest(device_class_name=device_class, allocation_mode=EXACT_COUNT, count=count)
+    spec = ResourceClaimSpec(devices=DeviceClaim(requests=(DeviceRequest(name="gpu", exactly=exactly),)))
+    meta = ObjectMeta(name=key.name, namespace=key.namespace)
+    return with_uid(ResourceClaimTemplate(meta, ResourceClaimTemplateSpec(spec=spec)))

@@ -1,0 +1,169 @@
+"""Plays a table of jobs on a cluster. Time jumps to the next arrival, end, failure, launch or timer."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from math import floor, inf
+from time import process_time
+
+from msgspec.structs import replace
+
+from dra_cli.emulation.admission import time_after
+from dra_cli.simulation.job_replay.gpu_failures import GpuFailures
+from dra_cli.simulation.job_replay.gpu_supply import GpuSupply
+from dra_cli.simulation.job_replay.job_shapes import JobShapes
+from dra_cli.simulation.job_replay.past_usage import PastUsage
+from dra_cli.simulation.job_replay.played_jobs import PlayedJobs
+from dra_cli.simulation.job_replay.replay_options import DEFAULT_OPTIONS, ReplayOptions
+from dra_cli.simulation.job_replay.replay_result import LoopCost, ReplayResult
+from dra_cli.simulation.job_replay.use_meter import UseMeter
+from dra_cli.simulation.job_tables.rows import JobRow
+from dra_cli.simulation.simulated_cluster import SimulatedCluster, Watcher
+from dra_cli.simulation.simulated_nodes import SimulatedNodes
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import Event
+from dra_scheduling.cycle.loop import UNLIMITED
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.cycle.scheduler_state import DEFAULT_SETTINGS, SchedulerSettings
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.wire import KubernetesObject
+
+FIRST_DAY = seconds_of("2001-01-01T00:00:00Z")
+"""Where a table without dates begins, unless the objects are younger."""
+PATIENCE_SECONDS = 7_200.0
+"""The replay ends when jobs have waited so long in a cluster where none runs and none is to come."""
+
+
+class TimedScheduler(Scheduler):
+    """Adds up the CPU time inside `observe` and `decide`."""
+
+    cpu_seconds = 0.0
+    calls = 0
+    _is_deciding = False
+
+    def observe(self, event: Event, now: float) -> None:
+        """Take in what has happened."""
+        began = process_time()
+        super().observe(event, now)
+        self.cpu_seconds += 0.0 if self._is_deciding else process_time() - began
+
+    def decide(self, now: float, steps: int = UNLIMITED) -> Decisions:
+        """Return what is to be written next."""
+        began, self._is_deciding = process_time(), True
+        decisions = super().decide(now, steps)
+        self.cpu_seconds, self.calls, self._is_deciding = (
+            self.cpu_seconds + process_time() - began,
+            self.calls + 1,
+            False,
+        )
+        return decisions
+
+
+class JobReplay:
+    """One replay. Raises `UnusableInputError` where the rows do not go with the objects; `file` is that of the rows.
+
+    With NodePools among the objects, nodes are planned and removed even if the settings do not say so.
+    """
+
+    def __init__(
+        self,
+        rows: Iterable[JobRow],
+        objects: Iterable[KubernetesObject],
+        settings: SchedulerSettings = DEFAULT_SETTINGS,
+        options: ReplayOptions = DEFAULT_OPTIONS,
+        *,
+        file: str = "jobs",
+        watchers: Sequence[Watcher] = (),
+    ) -> None:
+        self.rows, there = sorted(rows, key=lambda row: row.submit), tuple(objects)
+        if not self.rows:
+            raise UnusableInputError(InputProblem(file, "", "", "expected at least one job"))
+        if any(isinstance(one, NodePool) for one in there):
+            interval = settings.disruption_seconds or options.disruption_seconds
+            settings = replace(settings, plan=settings.plan or PlanSettings(), disruption_seconds=interval)
+        self.start = float(floor(max(self.rows[0].submit, options.now or seconds_of(time_after(there)), FIRST_DAY)))
+        """When the first job arrives, in seconds since 1970."""
+        self._played = SimulatedCluster(there, settings, watchers, time_of(self.start), self._scheduler_of)
+        self.cluster, self.api = self._played.cluster, self._played.api
+        self.api.time = self.start
+        self.shapes = JobShapes(self.cluster, self.rows, options, file)
+        self._jobs = PlayedJobs(self._played, self.rows, self.shapes, options)
+        self._nodes = SimulatedNodes(self._played, self.scheduler, options.launch_seconds)
+        supply = GpuSupply(self.cluster, self.shapes.classes.values())
+        self._meter = UseMeter(self.api, self._jobs, supply, options)
+        self._failures = GpuFailures(self.api, self._jobs, supply, options)
+        self._usage = PastUsage(self.api)
+        self._patience = PATIENCE_SECONDS + 2 * options.launch_seconds
+        self._patience += options.mend_seconds if options.failure_rate else 0.0
+
+    def _scheduler_of(self, settings: SchedulerSettings, reporter: CycleReporter) -> Scheduler:
+        self.scheduler = TimedScheduler(settings, reporter=reporter)
+        return self.scheduler
+
+    @property
+    def time(self) -> float:
+        """The present, in seconds since 1970."""
+        return self.api.time
+
+    @property
+    def finished(self) -> int:
+        """How many jobs have ended."""
+        return len(self._jobs.outcomes)
+
+    def waiting(self) -> Mapping[int, PodGroup]:
+        """Return the PodGroups of the jobs that wait, by their places in `rows` and in the result."""
+        return self._jobs.groups()
+
+    def run(self, watch: Callable[["JobReplay"], None] | None = None) -> ReplayResult:
+        """Return what comes of the jobs. `watch` is called at each moment of the replay, once nothing more happens."""
+        jobs, nodes, played, failures = self._jobs, self._nodes, self._played, self._failures
+        while True:
+            jobs.advance()
+            nodes.advance()
+            failures.advance()
+            self._usage.advance()
+            following = min(played.turn()[0], jobs.next_time(), nodes.next_time(), failures.next_time())
+            if following <= self.time:
+                continue
+            played.choices.clear()
+            self._meter.sample()
+            self._usage.sample()
+            if watch is not None:
+                watch(self)
+            if following == inf or (jobs.are_all_waiting and self._is_over(following)):
+                return self._result()
+            self.api.time = min(following, self._usage.next_time()) if jobs.waiting else following
+
+    def _is_over(self, following: float) -> bool:
+        return not self._jobs.waiting or following > self._jobs.changed + self._patience
+
+    def _result(self) -> ReplayResult:
+        jobs, rows = self._jobs, self.rows
+        hopeless = [(since - self.start, rows[index].gpus) for index, since in jobs.waiting.items()]
+        jobs.give_up()
+        seconds = jobs.changed - self.start
+        gpus, nodes, timeline = self._meter.figures(rows[-1].submit - rows[0].submit, seconds, hopeless)
+        return ReplayResult(
+            jobs=tuple(jobs.outcomes[index] for index in range(len(rows))),
+            evictions=tuple(jobs.evictions),
+            failures=tuple(one for one in jobs.failures if one.time <= seconds),
+            seconds=seconds,
+            gpus=gpus,
+            nodes=nodes,
+            timeline=timeline,
+            loop=LoopCost(cpu_seconds=self.scheduler.cpu_seconds, calls=self.scheduler.calls, steps=self._played.steps),
+        )
+
+
+def play(
+    rows: Iterable[JobRow],
+    objects: Iterable[KubernetesObject],
+    settings: SchedulerSettings = DEFAULT_SETTINGS,
+    options: ReplayOptions = DEFAULT_OPTIONS,
+    watch: Callable[[JobReplay], None] | None = None,
+) -> ReplayResult:
+    """Return what comes of these jobs on a cluster of these objects."""
+    return JobReplay(rows, objects, settings, options).run(watch)

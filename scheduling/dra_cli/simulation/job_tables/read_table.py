@@ -1,0 +1,66 @@
+"""A file to the jobs that it lists, whichever of the three formats it has."""
+
+import os
+import re
+from operator import attrgetter
+
+from msgspec.structs import replace
+
+from dra_cli.manifests.file_text import text_of
+from dra_cli.manifests.input_limits import MOST_DAYS
+from dra_cli.manifests.load import load, load_text
+from dra_cli.manifests.syntax_errors import BrokenTextError
+from dra_cli.simulation.job_tables.finished_jobs import finished_jobs
+from dra_cli.simulation.job_tables.number_cells import DECIMALS
+from dra_cli.simulation.job_tables.row_limits import DAY
+from dra_cli.simulation.job_tables.rows import JobTable
+from dra_cli.simulation.job_tables.sheet import JobSheet
+from dra_cli.simulation.job_tables.sheet_jobs import sheet_jobs
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.queues.amounts import DeviceResource
+
+WORKBOOKS = (".xlsx", ".xlsm", ".xls", ".ods", ".numbers")
+_OBJECTS = re.compile(
+    r'\A\s*(?:\{|\[\s*\{)|^(?:apiVersion|kind|items) ?:(?: |\r?$)|^[-{ \t]*(?:\{|")apiVersion"?:', re.MULTILINE
+)
+_LOOKED_AT = 2**16
+
+
+def read_job_table(file: str, date_order: str = "", decimal: str = "", gpu: DeviceResource = DEFAULT_GPU) -> JobTable:
+    """Return the jobs of a CSV, of the output of `sacct --parsable2` or of a dump; `-` is standard input.
+
+    `date_order` (`dmy`, `mdy`) and `decimal` (`point`, `comma`) settle what the table itself leaves open. `gpu` says
+    which devices of a dump are GPUs. Raises `UnusableInputError`.
+    """
+    try:
+        table = _table_of(file, date_order, DECIMALS.get(decimal, ""), gpu)
+    except BrokenTextError as error:
+        raise UnusableInputError(InputProblem(file, error.place.strip("-"), "", error.message)) from error
+    if not table.rows:
+        raise UnusableInputError(InputProblem(file, "", "", "; ".join(("expected a job that has run", *table.notes))))
+    rows = sorted(table.rows, key=attrgetter("submit"))
+    first, middle, last = rows[0], rows[len(rows) // 2], rows[-1]
+    if (days := (last.submit - first.submit) / DAY) > MOST_DAYS:
+        odd, other = (first, last) if middle.submit - first.submit > last.submit - middle.submit else (last, first)
+        message = (
+            f"expected all arrivals within {MOST_DAYS:,} days, got {days:,.0f} days between this and {other.place}"
+        )
+        raise UnusableInputError(InputProblem(file, odd.place, "", message))
+    without = () if any(row.gpus for row in rows) else ("no job asks for a GPU",)
+    return replace(table, rows=tuple(rows), notes=(*table.notes, *without))
+
+
+def _table_of(file: str, date_order: str, decimal: str, gpu: DeviceResource) -> JobTable:
+    if os.path.isdir(file):  # noqa: PTH112  never raises
+        return finished_jobs(file, load([file]), gpu)
+    if file.lower().endswith(WORKBOOKS):
+        raise BrokenTextError("", "expected text, got a workbook: save its sheet as CSV")
+    warnings: list[str] = []
+    # Excel saves a CSV in the code page of Windows unless it is asked for UTF-8.
+    text = text_of(file, lambda place, message: warnings.append(f"{place}: {message}"), "Windows-1252")
+    if _OBJECTS.search(text, 0, _LOOKED_AT):
+        table = finished_jobs(file, load_text(file, text), gpu)
+    else:
+        table = sheet_jobs(file, JobSheet(text), date_order, decimal)
+    return replace(table, notes=(*warnings, *table.notes))

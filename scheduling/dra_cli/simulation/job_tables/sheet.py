@@ -1,0 +1,204 @@
+"""The text of a table to its columns and rows: finds the separator and the header, and skips what is no row."""
+
+import csv
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from dra_cli.manifests.input_limits import MOST_JOBS, MOST_ROW_CHARACTERS, MOST_TABLE_CHARACTERS, MOST_TABLE_LINES
+from dra_cli.manifests.syntax_errors import BrokenTextError
+from dra_cli.simulation.job_tables.columns import JobField, letters_of, meaning_of
+
+SEPARATORS = ",;\t|"
+HEADER_LINES = 50
+"""The header is among so many first lines with text."""
+SACCT = "sacct --allusers --parsable2 --format JobID,Submit,Elapsed,Timelimit,Account,State,AllocTRES"
+_NEEDED = {
+    "the arrival (submit)": ({JobField.SUBMIT},),
+    "the run time (duration, or start and end)": ({JobField.DURATION}, {JobField.START, JobField.END}),
+    "the size (gpus, or AllocTRES)": ({JobField.GPUS}, {JobField.GPUS_EACH, JobField.NODES}, {JobField.TRES}),
+}
+_LINE = re.compile(r"[^\r\n]*(?:\r\n?|\n)|[^\r\n]+")
+_DECORATION = re.compile(r"```\w*|~~~|[-:=]+")
+_STEP = re.compile(r"[0-9][0-9_+]*\.")
+_SACCT_ROW = re.compile(r"[0-9][0-9_+]*\|.*[0-9]T[0-9]{2}:")
+_DAYS = frozenset({"date", "submitdate", "submissiondate", "arrivaldate"})
+"""Columns with the day of an arrival whose own column has only the time of day."""
+_TIME_OF_DAY = re.compile(r"[0-9]{1,2}:[0-9]{2}[^/-]{0,12}")
+_TOTALS = frozenset({"total", "totals", "sum", "grandtotal", "summe", "gesamt"})
+
+
+class SheetColumn(NamedTuple):
+    """A column that is read: its position from 0, its name as written, and its unit (0 if it has none)."""
+
+    position: int
+    title: str
+    unit: float
+
+    def __str__(self) -> str:
+        return f"column {self.position + 1} ({self.title})"
+
+
+class SheetRow(NamedTuple):
+    """The line on which a row begins, its cells by field, and what is wrong with their number."""
+
+    line: int
+    cells: Mapping[JobField, str]
+    fault: str = ""
+
+
+class JobSheet:
+    """A table whose cells are still text. Raises `BrokenTextError` for one that cannot be split into jobs."""
+
+    def __init__(self, text: str) -> None:
+        lines = _lines_of(text)
+        first, self.separator, titles = _header_of(lines)
+        self.notes: list[str] = []
+        # sacct quotes nothing, so a quote in a job's name is a letter.
+        is_plain = self.separator == "|" and '"' not in lines[first]
+        records = _records(lines, first + 1, self.separator, is_plain=is_plain)
+        below = list(islice(records, 1))
+        if below and _is_units(titles, below[0][1]):
+            units = [*below.pop()[1], *[""] * len(titles)]
+            titles = [
+                f"{title} {unit}".strip() if meaning_of(f"{title} {unit}") else title
+                for title, unit in zip(titles, units, strict=False)
+            ]
+        self._titles = titles
+        self.columns = _columns_of(self._titles, first + 1)
+        self.is_sacct = JobField.TRES in self.columns or (self.separator == "|" and "JobID" in self._titles)
+        days = (at for at, title in enumerate(self._titles) if letters_of(title) in _DAYS)
+        self._day = next(days, self.columns[JobField.SUBMIT].position)
+        self._read = {self._day, *(column.position for column in self.columns.values())}
+        self._width = 1 + max(self._read)
+        self.rows = self._rows_of(record for some in (below, records) for record in some)
+
+    @property
+    def unread(self) -> list[str]:
+        """The names of the columns that are not read."""
+        return [title for position, title in enumerate(self._titles) if title and position not in self._read]
+
+    def _rows_of(self, records: Iterator[tuple[int, list[str]]]) -> list[SheetRow]:
+        rows: list[SheetRow] = []
+        last: list[str] = []
+        for line, cells in records:
+            if cells == self._titles or self._is_step(cells):
+                continue
+            if len(rows) == MOST_JOBS:
+                raise BrokenTextError(f"line {line}", f"expected at most {MOST_JOBS:,} jobs: split the table")
+            fault, last = self._fault(cells), cells
+            rows.append(SheetRow(line, {} if fault else self._by_field(cells), fault))
+        if letters_of(next(filter(None, last), "")) in _TOTALS:
+            self.notes.append(f"line {rows.pop().line} is left out as a row of totals")
+        return rows
+
+    def _by_field(self, cells: Sequence[str]) -> dict[JobField, str]:
+        found = {field: cells[column.position] for field, column in self.columns.items()}
+        if self._day != self.columns[JobField.SUBMIT].position and _TIME_OF_DAY.fullmatch(found[JobField.SUBMIT]):
+            found[JobField.SUBMIT] = f"{cells[self._day] or '?'} {found[JobField.SUBMIT]}"
+        return found
+
+    def _is_step(self, cells: Sequence[str]) -> bool:
+        """Whether the row is a step of a Slurm job, such as `17.batch`, which repeats that job's resources."""
+        column = self.columns.get(JobField.ID) if self.is_sacct else None
+        return column is not None and column.position < len(cells) and bool(_STEP.match(cells[column.position]))
+
+    def _fault(self, cells: Sequence[str]) -> str:
+        if len(cells) >= self._width and not any(cells[len(self._titles) :]):
+            return ""
+        fault = f"expected {len(self._titles)} cells as in the header, got {len(cells)}"
+        if len(cells) < self._width:
+            return fault
+        if self.separator == "|":
+            return f"{fault}: if a name or comment has a | in it, leave that column out"
+        return f"{fault}: a cell with {self.separator!r} in it needs quotes"
+
+
+def _lines_of(text: str) -> list[str]:
+    if len(text) > MOST_TABLE_CHARACTERS:
+        raise BrokenTextError("", f"expected a table of at most {MOST_TABLE_CHARACTERS // 2**20} MiB")
+    if text.count("\n") + text.count("\r") - text.count("\r\n") > MOST_TABLE_LINES:
+        raise BrokenTextError("", f"expected a table of at most {MOST_TABLE_LINES:,} lines")
+    # Exports of fixed width pad with NUL, and files that were joined have a byte order mark each.
+    lines: list[str] = _LINE.findall(text.replace("\0", "").replace("\ufeff", ""))
+    for number, line in enumerate(lines, start=1):
+        if len(line) > MOST_ROW_CHARACTERS:
+            raise BrokenTextError(f"line {number}", f"expected at most {MOST_ROW_CHARACTERS:,} characters in a line")
+    return lines
+
+
+def _header_of(lines: Sequence[str]) -> tuple[int, str, list[str]]:
+    """Return the index of the first line that names all needed columns, its separator and its names."""
+    best: tuple[int, set[JobField], list[str]] = (0, set(), [])
+    written = list(islice(((index, line) for index, line in enumerate(lines) if line.strip()), HEADER_LINES))
+    for index, line in written:
+        for separator in SEPARATORS:
+            titles = [cell.strip() for cell in next(csv.reader([line], delimiter=separator, skipinitialspace=True))]
+            fields = {meaning.field for meaning in map(meaning_of, titles) if meaning}
+            if not _missing(fields):
+                return index, separator, titles
+            if len(fields) > len(best[1]):
+                best = (index, fields, titles)
+    if written and _SACCT_ROW.match(written[0][1]):
+        raise BrokenTextError(f"line {written[0][0] + 1}", "expected a header, got a job: run sacct without --noheader")
+    index, fields, titles = best
+    if fields:
+        got = ", ".join(filter(None, titles))[:200]
+        raise BrokenTextError(f"line {index + 1}", f"expected a column for {' and '.join(_missing(fields))}, got {got}")
+    if any(line.startswith("-----") and " --" in line for _, line in written):
+        raise BrokenTextError("", f"expected separators, got columns of a fixed width: use `{SACCT}`")
+    expected = "expected a header such as submit,duration,gpus, the output of `sacct --parsable2`, or a dump"
+    raise BrokenTextError("", expected if written else f"{expected}, got an empty file")
+
+
+def _missing(fields: Collection[JobField]) -> list[str]:
+    return [what for what, ways in _NEEDED.items() if not any(way.issubset(fields) for way in ways)]
+
+
+def _columns_of(titles: Sequence[str], line: int) -> dict[JobField, SheetColumn]:
+    columns: dict[JobField, SheetColumn] = {}
+    ranks: dict[JobField, int] = {}
+    known = [(meaning, position) for position, meaning in enumerate(map(meaning_of, titles)) if meaning]
+    for meaning, position in sorted(known, key=lambda one: one[0].rank):
+        column = SheetColumn(position, titles[position], meaning.unit)
+        if ranks.setdefault(meaning.field, meaning.rank) != meaning.rank:
+            continue
+        if (other := columns.setdefault(meaning.field, column)) is not column:
+            message = f"expected one column for {meaning.field.value}, got {other} and {column}: rename one"
+            raise BrokenTextError(f"line {line}", message)
+    return columns
+
+
+def _records(lines: Sequence[str], first: int, separator: str, *, is_plain: bool) -> Iterator[tuple[int, list[str]]]:
+    """Yield the cells of each row with its line, without empty rows, comments and rules."""
+    quote = None if is_plain else '"'
+    reader = csv.reader(islice(lines, first, None), delimiter=separator, skipinitialspace=True, quotechar=quote)
+    line = first + 1
+    try:
+        for record in reader:
+            if first + reader.line_num > line and any(_has_rows(cell, separator) for cell in record):
+                raise BrokenTextError(f"line {line}", "expected the quote that ends a cell")
+            cells = [cell.strip() for cell in record]
+            filled = list(filter(None, cells))
+            if not (all(map(_DECORATION.fullmatch, filled)) or (len(filled) == 1 and cells[0].startswith("#"))):
+                yield line, cells
+            line = first + reader.line_num + 1
+    except csv.Error as error:
+        raise BrokenTextError(f"line {line}", "expected the quote that ends a cell") from error
+
+
+def _has_rows(cell: str, separator: str) -> bool:
+    """Whether a stray quote seems to have taken the rows below it into its cell. A row has three cells at least."""
+    later = cell.splitlines()[1:]
+    return any(line.count(separator) > 1 and sum(map(str.isdigit, line)) > 2 for line in later)  # noqa: PLR2004  three numbers
+
+
+def _is_units(titles: Sequence[str], cells: Sequence[str]) -> bool:
+    """Whether a row has no digit, and a unit below one name at least that does not contradict it."""
+    named = [
+        (meaning, letters_of(cell)) for meaning, cell in zip(map(meaning_of, titles), cells, strict=False) if meaning
+    ]
+    pairs = [(meaning, meaning_of(meaning.field + unit)) for meaning, unit in named if unit]
+    agreed = [own.unit in {0, below.unit} for own, below in pairs if below]
+    return bool(agreed) and all(agreed) and not any(map(str.isdigit, "".join(cells)))

@@ -1,0 +1,256 @@
+"""The rows of a CSV, or of the output of `sacct`, to jobs."""
+
+import re
+import unicodedata
+from collections import Counter
+from collections.abc import Callable, Iterator
+from typing import TypeVar
+
+from dra_cli.simulation.job_tables.columns import CPU_UNITS, MEMORY_UNITS, JobField
+from dra_cli.simulation.job_tables.date_cells import DateReader, is_date
+from dra_cli.simulation.job_tables.duration_cells import seconds_in
+from dra_cli.simulation.job_tables.number_cells import CellError, NumberReader, expected
+from dra_cli.simulation.job_tables.row_limits import MOST_PROBLEMS, broken_limit
+from dra_cli.simulation.job_tables.rows import JobRow, JobTable
+from dra_cli.simulation.job_tables.sheet import JobSheet, SheetRow
+from dra_cli.simulation.job_tables.slurm_tres import TresAmounts, tres_amounts
+from dra_cli.terminal.output import counted
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+
+T = TypeVar("T")
+_MOMENTS = (JobField.SUBMIT, JobField.START, JobField.END)
+_AMOUNTS = (JobField.DURATION, JobField.LIMIT, JobField.GPUS, JobField.CPU, JobField.MEMORY)
+_NOTHING = frozenset({"", "-", "n/a", "na", "nan", "nat", "null", "none", "unknown"})
+_NO_LIMIT = _NOTHING | {"unlimited", "infinite", "inf", "partition_limit"}
+_STEP_NAMES = frozenset({"batch", "extern"})
+_FLAG = ": pass --"
+"""In the message about a cell that is ambiguous."""
+_LONGEST_CELL = 100
+_LEAST_BYTES = 10**8
+"""A smaller amount of memory without a unit is more likely in MiB or GiB."""
+_SERIAL_DAYS = range(40_000, 60_000)
+"""How spreadsheets number the days from 2009 to 2064."""
+_DIGIT_DATE = re.compile(r"20[0-9]{2}(?:0[1-9]|1[0-2])[0-3][0-9](?:[0-9]{4,6})?")
+_LATEST_SECOND = 10**11
+_NEVER_RAN, _NO_END, _REPEATED = "that never ran", "without an end or a run time", "repeated from an earlier row"
+
+
+class _RowError(Exception):
+    def __init__(self, field: JobField | None, message: str) -> None:
+        super().__init__(message)
+        self.field = field
+
+
+def sheet_jobs(file: str, sheet: JobSheet, date_order: str, decimal: str) -> JobTable:
+    """Return the jobs in the order of their rows. Raises `UnusableInputError` with the first wrong cell of each row."""
+    reader = _RowReader(sheet, date_order, decimal)
+    jobs: list[JobRow] = []
+    problems: dict[object, InputProblem] = {}
+    for row in sheet.rows:
+        try:
+            jobs += filter(None, [reader.job_of(row)])
+        except _RowError as error:
+            column = str(sheet.columns[error.field]) if error.field in sheet.columns else ""
+            # One flag settles all rows that are ambiguous in the same way.
+            flag = str(error).partition(_FLAG)[2]
+            problems.setdefault(flag or row.line, InputProblem(file, f"line {row.line}", column, str(error)))
+            if len(problems) == MOST_PROBLEMS:
+                problems[None] = InputProblem(file, "", "", f"the rows below line {row.line} were not checked")
+                break
+    if problems:
+        raise UnusableInputError(*problems.values())
+    return JobTable(file=file, rows=tuple(jobs), notes=(*sheet.notes, *reader.notes()))
+
+
+class _RowReader:
+    def __init__(self, sheet: JobSheet, date_order: str, decimal: str) -> None:
+        self._sheet = sheet
+        self._row = SheetRow(0, {})
+        amounts = (text for _, text in self._cells(*_AMOUNTS, *_MOMENTS) if not is_date(text))
+        # Where a comma is the decimal mark, spreadsheets separate with semicolons.
+        self._numbers = NumberReader(amounts, decimal, "." if sheet.separator == "," or sheet.is_sacct else "")
+        self._dates = DateReader(self._cells(*_MOMENTS), date_order)
+        self._first_moment: tuple[str, int] | None = None
+        self._left_out: Counter[str] = Counter()
+        self._running = 0
+        self._has_clocks = False
+        self._as_seconds: dict[JobField, None] = {}
+        self._seen: set[tuple[str, float]] = set()
+
+    def job_of(self, row: SheetRow) -> JobRow | None:
+        """Return the job, or None for a row that is left out. Raises `_RowError`."""
+        if row.fault:
+            raise _RowError(None, row.fault)
+        self._row = row
+        is_sacct, cells = self._sheet.is_sacct, row.cells
+        if is_sacct and JobField.ID not in cells and cells.get(JobField.NAME) in _STEP_NAMES:
+            raise _RowError(JobField.NAME, "expected no steps without the column JobID: pass --allocations to sacct")
+        is_open = self._is_unset(JobField.END) and self._text(JobField.DURATION).lower() in _NOTHING
+        is_running = self._text(JobField.STATE).lower() == "running" or (is_sacct and self._is_unset(JobField.END))
+        if (never_ran := self._never_ran()) or (is_open and is_running):
+            self._left_out[_NEVER_RAN if never_ran else _NO_END] += 1
+            return None
+        submit, amounts = self._read(JobField.SUBMIT, self._moment), self._amounts()
+        job = JobRow(
+            name=self._text(JobField.NAME) or self._text(JobField.ID) or f"line-{row.line}",
+            submit=submit,
+            duration=self._duration(),
+            gpus=amounts.gpus,
+            queue=self._text(JobField.QUEUE).lower(),
+            time_limit=self._optional(JobField.LIMIT, self._span, _NO_LIMIT) or None,
+            # Slurm's priority grows while a job waits, and gives no right to preempt.
+            priority=0 if is_sacct else self._optional(JobField.PRIORITY, self._whole) or 0,
+            cpu=amounts.cpu,
+            memory=amounts.memory,
+            nodes=amounts.nodes,
+            device_class=self._text(JobField.CLASS).lower(),
+            place=f"line {row.line}",
+        )
+        if (broken := broken_limit(job)) is not None:
+            raise _RowError(self._source_of(broken[0]), broken[1])
+        if is_sacct and JobField.ID in cells:
+            if (cells[JobField.ID], submit) in self._seen:
+                self._left_out[_REPEATED] += 1
+                return None
+            self._seen.add((cells[JobField.ID], submit))
+        self._running += is_running
+        return job
+
+    def notes(self) -> Iterator[str]:
+        """Yield what was left out or assumed."""
+        sheet = self._sheet
+        yield from (f"left out: {counted(count, 'job')} {why}" for why, count in self._left_out.items())
+        if self._running:
+            yield f"{counted(self._running, 'job')} had not ended: the run time so far is used"
+        for field in self._as_seconds:
+            yield f"{sheet.columns[field]} has no unit, and is read as seconds: for hours, end its name with (h)"
+        if self._has_clocks:
+            yield f"{sheet.columns[JobField.SUBMIT]} has no dates, so its times count from one and the same midnight"
+        if sheet.is_sacct and JobField.PRIORITY in sheet.columns:
+            yield "Slurm's Priority is not used: all jobs have the same priority"
+        if sheet.is_sacct and JobField.ID not in sheet.columns:
+            yield "without the column JobID, steps count as jobs: pass --allocations to sacct"
+        if sheet.unread and not sheet.is_sacct:
+            yield f"columns that are not read: {', '.join(sheet.unread)[:200]}"
+
+    def _cells(self, *fields: JobField) -> Iterator[tuple[int, str]]:
+        for row in self._sheet.rows:
+            texts = (_plain(row.cells.get(field, "")) for field in fields)
+            yield from ((row.line, text) for text in texts if 0 < len(text) <= _LONGEST_CELL)
+
+    def _text(self, field: JobField) -> str:
+        return _plain(self._row.cells.get(field, ""))
+
+    def _is_unset(self, field: JobField) -> bool:
+        return field in self._row.cells and self._text(field).lower() in _NOTHING
+
+    def _read(self, field: JobField, read: Callable[[JobField, str], T]) -> T:
+        text = self._text(field)
+        try:
+            if len(text) > _LONGEST_CELL and field is not JobField.TRES:
+                raise expected(f"at most {_LONGEST_CELL} characters", text)
+            return read(field, text)
+        except CellError as error:
+            raise _RowError(field, str(error)) from error
+
+    def _optional(
+        self, field: JobField, read: Callable[[JobField, str], T], nothing: frozenset[str] = _NOTHING
+    ) -> T | None:
+        return None if self._text(field).lower() in nothing else self._read(field, read)
+
+    def _source_of(self, field: JobField) -> JobField:
+        others = (JobField.END,) if field is JobField.DURATION else (JobField.TRES, JobField.GPUS_EACH)
+        return next((one for one in (field, *others) if one in self._row.cells), field)
+
+    def _never_ran(self) -> bool:
+        state, duration = self._text(JobField.STATE).lower(), self._text(JobField.DURATION).lower()
+        has_no_time = duration in _NOTHING or not duration.strip("0:")
+        if JobField.DURATION not in self._row.cells and not self._is_unset(JobField.START):
+            has_no_time = self._text(JobField.START) == self._text(JobField.END)
+        # Slurm allocates nothing to a job that is cancelled while it waits, and may give it its end as a start.
+        has_no_start = state.startswith("cancel") or self._is_unset(JobField.START) or self._is_unset(JobField.TRES)
+        return state in {"pending", "queued"} or (has_no_time and has_no_start)
+
+    def _duration(self) -> float:
+        cells = self._row.cells
+        has_ends = JobField.START in cells and JobField.END in cells
+        if not has_ends or (JobField.DURATION in cells and not self._is_unset(JobField.DURATION)):
+            return self._read(JobField.DURATION, self._span)
+        start, end = self._read(JobField.START, self._moment), self._read(JobField.END, self._moment)
+        if end < start:
+            raise _RowError(
+                JobField.END, str(expected("an end that is not before the start", self._text(JobField.END)))
+            )
+        return end - start
+
+    def _amounts(self) -> TresAmounts:
+        cells = self._row.cells
+        if JobField.TRES in cells:
+            return self._read(JobField.TRES, lambda _, text: tres_amounts(text))
+        nodes = self._optional(JobField.NODES, self._whole) or 0
+        if JobField.GPUS in cells:
+            gpus = self._read(JobField.GPUS, self._whole)
+        else:
+            gpus = self._read(JobField.GPUS_EACH, self._whole) * self._read(JobField.NODES, self._whole)
+        cpu, memory = self._optional(JobField.CPU, self._cores), self._optional(JobField.MEMORY, self._bytes)
+        return TresAmounts(gpus, cpu or 0.0, memory or 0, nodes)
+
+    def _whole(self, _field: JobField, text: str) -> int:
+        value = self._numbers.amount(text, {}, 1, "a whole number")
+        if value != int(value):
+            raise expected("a whole number", text)
+        return int(value)
+
+    def _cores(self, field: JobField, text: str) -> float:
+        return self._numbers.amount(text, CPU_UNITS, self._sheet.columns[field].unit or 1, "cores, such as 4 or 500m")
+
+    def _bytes(self, field: JobField, text: str) -> int:
+        unit, what = self._sheet.columns[field].unit, "an amount such as 16Gi, or a column name such as memory_gib"
+        value = self._numbers.amount(text, MEMORY_UNITS, unit or 1, what)
+        if not unit and not text[-1].isalpha() and 0 < value < _LEAST_BYTES:
+            raise expected(what, text)
+        return round(value)
+
+    def _span(self, field: JobField, text: str) -> float:
+        unit = self._sheet.columns[field].unit
+        if not unit and ":" not in text and not text[-1:].isalpha():
+            self._as_seconds[field] = None
+        return seconds_in(text, unit, self._numbers, is_sacct=self._sheet.is_sacct)
+
+    def _moment(self, field: JobField, text: str) -> float:
+        if text.isdigit() or not is_date(text):
+            seconds, kind = self._offset(field, text), "a number"
+        else:
+            seconds, has_zone = self._dates.moment(text)
+            kind = "a date with a time zone" if has_zone else "a date without a time zone"
+        self._first_moment = self._first_moment or (kind, self._row.line)
+        if kind != self._first_moment[0]:
+            raise expected("{}, as in line {}".format(*self._first_moment), text)
+        return seconds
+
+    def _offset(self, field: JobField, text: str) -> float:
+        try:
+            seconds = self._span(field, text)
+        except CellError as error:
+            if _FLAG in str(error):
+                raise
+            raise expected("a time such as 2026-03-14 08:00:00, or a number of seconds", text) from error
+        self._has_clocks |= field is JobField.SUBMIT and ":" in text
+        if field in self._as_seconds and self._first_moment is None:
+            name = field.value
+            if int(seconds) in _SERIAL_DAYS and self._are_serial_days(field):
+                raise CellError(f'"{text}" is seconds or a spreadsheet\'s day: name the column {name}_s or {name}_days')
+            if _DIGIT_DATE.fullmatch(text):
+                raise CellError(f'"{text}" is seconds or a date: name the column {name}_s, or write 2026-03-14 08:00')
+        if abs(seconds) > _LATEST_SECOND:
+            raise expected(f"seconds, or a column name with another unit, such as {field.value}_ms", text)
+        return seconds
+
+    def _are_serial_days(self, field: JobField) -> bool:
+        digits = (re.split(r"[.,]", text)[0] for _, text in self._cells(field))
+        return all(one.isdecimal() and int(one) in _SERIAL_DAYS for one in digits)
+
+
+def _plain(text: str) -> str:
+    """Return the text with plain digits, letters and spaces in place of full-width and no-break ones."""
+    return text if text.isascii() else unicodedata.normalize("NFKC", text).replace("\u2212", "-").strip()

@@ -1,0 +1,198 @@
+"""`dra simulate`: schedules all pending pods of the input, and plans nodes for those that do not fit."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from enum import Enum, auto
+from math import inf
+
+import msgspec
+
+from dra_cli.commands.gangs.run import GangRecord, gang_record
+from dra_cli.emulation.loaded_manifests import World
+from dra_cli.emulation.storage.immediate_provisioner import with_immediate_volumes
+from dra_cli.reports.eviction_rows import VictimChoice
+from dra_cli.reports.gang_states import GangState, gang_states
+from dra_cli.reports.volume_claims import VolumeRow, volume_rows
+from dra_cli.simulation.simulated_cluster import HORIZON_SECONDS, SimulatedCluster, Watcher
+from dra_cli.simulation.simulated_evictions import PodEviction
+from dra_cli.simulation.simulated_provider import Catalogue, Provider
+from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.fit.scoring.profiles import PACK
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.ids import DeviceID, PoolKey
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.state.assignments import Assignment, Nominated, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.wire import KubernetesObject, key_of
+
+Left = Unschedulable | Waiting | OutOfBudget
+
+
+class Whose(Enum):
+    """Which pending pods are scheduled."""
+
+    OURS = auto()
+    EVERYBODYS = auto()
+
+
+class Nodes(Enum):
+    """What becomes of NodeClaims."""
+
+    PLANNED = auto()
+    LAUNCHED = auto()
+
+
+class Simulation(msgspec.Struct, frozen=True, kw_only=True):
+    """What came of it: decisions by pod name, and figures. `cluster` is the cluster with all decisions counted.
+
+    A pod is in one of `assignments`, `nominations` and `pending`. `node_claims` were made, changed or brought up.
+    """
+
+    assignments: tuple[Assignment, ...]
+    nominations: tuple[Nominated, ...] = ()
+    pending: tuple[Left, ...]
+    node_claims: tuple[NodeClaim, ...] = ()
+    evictions: tuple[PodEviction, ...] = ()
+    choices: tuple[VictimChoice, ...] = ()
+    start: float = 0.0
+    """When it began, in seconds since 1970."""
+    cluster: Cluster
+    pods: int
+    nodes: int
+    steps: int
+    published: frozenset[DeviceID]
+    allocated: frozenset[DeviceID]
+
+    @property
+    def gangs(self) -> list[GangRecord]:
+        """The `gang_states` as JSON has them."""
+        return list(map(gang_record, self.gang_states))
+
+    @property
+    def gang_states(self) -> list[GangState]:
+        """The PodGroups as they are in the end."""
+        waiting: tuple[PodCondition, ...] = (*self.nominations, *self.pending)
+        return gang_states(self.cluster, {one.pod.key: one for one in waiting})
+
+    @property
+    def volumes(self) -> list[VolumeRow]:
+        """The volumes of the placed pods that have a PersistentVolumeClaim."""
+        return [row for one in self.assignments for row in volume_rows(self.cluster.volumes, one.pod, one.volumes)]
+
+
+def simulate(  # noqa: PLR0913 - independent options, each with a default
+    world: World,
+    whose: Whose = Whose.OURS,
+    watchers: Sequence[Watcher] = (),
+    features: Features = DEFAULT_FEATURES,
+    nodes: Nodes = Nodes.PLANNED,
+    profile: str = PACK.name,
+    *,
+    seconds: float | None = None,
+    passed_over: Iterable[Pod] = (),
+) -> Simulation:
+    """Return what the scheduler decides about the pending pods of this world, and which nodes it plans for the rest.
+
+    `profile` is a score profile, as `scoring_named` reads it. Evictions are carried out for so many `seconds`:
+    infinity until nothing changes any more, None not at all. The pending pods that are `passed_over` get no turn.
+
+    Searches end by steps alone, by no clock, so that the same world has the same outcome on every machine.
+    """
+    if nodes is Nodes.LAUNCHED:
+        world = with_immediate_volumes(world)
+    played = SimulatedCluster(_objects(world, whose), settings_of(world, features, profile), watchers, world.now)
+    played.pass_over(passed_over)
+    if seconds is None:
+        played.plan()
+    if nodes is Nodes.LAUNCHED:
+        provider = Provider(played.cluster, Catalogue(played.cluster), world.of(ResourceSlice), world.now)
+        if seconds is not None:
+            played.run_for(0)
+        go_on = played.plan if seconds is None else played.run_for
+        while played.launch(provider):
+            go_on(HORIZON_SECONDS)
+    if seconds == inf:
+        played.settle()
+    elif seconds is not None:
+        played.run_for(seconds)
+    return simulation_of(played, world.objects)
+
+
+def simulation_of(played: SimulatedCluster, given: Iterable[KubernetesObject] = ()) -> Simulation:
+    """Return what has come of a simulation so far. The `given` objects are counted even if they are gone."""
+    outcomes = [outcome for _, outcome in sorted(played.outcomes.items())]
+    pods = (pod for pod in played.cluster.placements.pods.values() if not is_stand_in(pod))
+    everything = (*given, *played.api.objects.values(), *pods)
+    evictions = (*played.evictions.done, *played.evictions.planned())
+    held = played.cluster.ledger.held.values()
+    return Simulation(
+        assignments=tuple(outcome for outcome in outcomes if isinstance(outcome, Assignment)),
+        nominations=tuple(outcome for outcome in outcomes if isinstance(outcome, Nominated)),
+        pending=tuple(outcome for outcome in outcomes if isinstance(outcome, Left)),
+        node_claims=played.node_claims,
+        evictions=tuple(sorted(evictions, key=lambda one: (one.pod.key, one.time))),
+        choices=tuple(played.choices),
+        start=played.start,
+        cluster=played.cluster,
+        pods=_number_of(Pod, everything),
+        nodes=_number_of(Node, everything),
+        steps=played.steps,
+        published=_published(value for value in everything if isinstance(value, ResourceSlice)),
+        allocated=frozenset(device for one in held for device in one.everything),
+    )
+
+
+def cluster_of(
+    world: World, whose: Whose = Whose.OURS, features: Features = DEFAULT_FEATURES, profile: str = PACK.name
+) -> Cluster:
+    """Return the world as the scheduler sees it; other schedulers' pods become ours where everybody's are wanted."""
+    cluster = settings_of(world, features, profile).new_cluster()
+    for value in _objects(world, whose):
+        cluster.apply(value)
+    return cluster
+
+
+def settings_of(world: World, features: Features, profile: str) -> SchedulerSettings:
+    """Return the settings of the scheduler in this world."""
+    return SchedulerSettings(
+        scheduler_names=world.scheduler_names,
+        features=features,
+        profile=profile,
+        topology_args=world.topology_args,
+        close_attributes=world.close_attributes,
+        gpu=world.gpu,
+        eviction=world.eviction,
+        reservation_seconds=world.reservation_seconds,
+        ready_seconds=world.ready_seconds,
+        replacement_seconds=world.replacement_seconds,
+    )
+
+
+def _objects(world: World, whose: Whose) -> Iterator[KubernetesObject]:
+    for value in world.objects:
+        if whose is Whose.EVERYBODYS and isinstance(value, Pod):
+            spec = msgspec.structs.replace(value.spec, scheduler_name=min(world.scheduler_names))
+            yield msgspec.structs.replace(value, spec=spec)
+        else:
+            yield value
+
+
+def _number_of(kind: type[KubernetesObject], objects: Iterable[KubernetesObject]) -> int:
+    return len({key_of(value) for value in objects if isinstance(value, kind)})
+
+
+def _published(specs: Iterable[ResourceSlice]) -> frozenset[DeviceID]:
+    """Return the devices in the newest generation of every pool, usable or not."""
+    newest: dict[PoolKey, int] = {}
+    slices = [(PoolKey(value.spec.driver, value.spec.pool.name), value.spec) for value in specs]
+    for key, spec in slices:
+        newest[key] = max(newest.get(key, 0), spec.pool.generation)
+    return frozenset(
+        DeviceID(*key, device.name)
+        for key, spec in slices
+        if spec.pool.generation == newest[key]
+        for device in spec.devices
+    )

@@ -1,0 +1,172 @@
+"""The objects and the clock of a simulation, and what binder, kubelets and the claim controller write there."""
+
+from typing import Protocol, cast
+
+from msgspec.structs import replace
+
+from dra_binder.allocations import consumer_keys, released, reserved
+from dra_binder.plan import Plan, make_plan, special_claim, special_names
+from dra_cli.manifests.identity import T, owned_by, uid_of, with_uid
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cycle.allocate import bind_request
+from dra_scheduling.cycle.events import ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.scheduler import Scheduler
+from dra_scheduling.disruption.pod_disruption_budgets import READY
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import SUCCEEDED, BindRequest, BindRequestStatus
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.claim_releases import ClaimRelease
+from dra_scheduling.model.metadata.kept_queue import with_kept_queue
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim
+from dra_scheduling.model.pods import Pod, PodCondition, PodStatus, claim_keys
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.wire import KubernetesObject, key_of
+
+
+class ObjectWatcher(Protocol):
+    """Follows the objects of a simulation."""
+
+    def __call__(self, value: KubernetesObject, *, exists: bool) -> None:
+        """Take note of an object that was stored or deleted. The scheduler has seen that already."""
+
+
+class SimulatedApi:
+    """Stores objects, and shows every change to the scheduler at once. `time` is in seconds since 1970."""
+
+    def __init__(self, scheduler: Scheduler, time: float) -> None:
+        self._scheduler = scheduler
+        self.cluster = scheduler.cluster
+        self.time = time
+        self.objects: dict[tuple[type, ObjectKey], KubernetesObject] = {}
+        self._held: dict[str, set[ObjectKey]] = {}
+        """By pod UID, the claims that have named it as their consumer or owner."""
+        self.watchers: list[ObjectWatcher] = []
+
+    def get(self, kind: type[T], key: ObjectKey) -> T | None:
+        """Return the object of that name."""
+        return cast("T | None", self.objects.get((kind, key)))
+
+    def of(self, kind: type[T]) -> list[T]:
+        """Return the objects of a kind, by name."""
+        return sorted((one for one in self.objects.values() if isinstance(one, kind)), key=key_of)
+
+    def put(self, value: KubernetesObject) -> None:
+        """Create or replace an object."""
+        self.objects[type(value), key_of(value)] = value
+        for _, uid in consumer_keys(value) if isinstance(value, ResourceClaim) else ():
+            self._held.setdefault(uid, set()).add(key_of(value))
+        self._scheduler.observe(ObjectChanged(value), self.time)
+        for watcher in self.watchers:
+            watcher(value, exists=True)
+
+    def remove(self, value: KubernetesObject) -> None:
+        """Delete an object."""
+        self.objects.pop((type(value), key_of(value)), None)
+        if isinstance(value, Pod):
+            self._held.pop(value.metadata.uid, None)
+        self._scheduler.observe(ObjectRemoved(value), self.time)
+        for watcher in self.watchers:
+            watcher(value, exists=False)
+
+    def write_request(self, assignment: Assignment) -> BindRequest:
+        """Return the stored BindRequest of a decision, which replaces the pod's last one."""
+        request = bind_request(assignment, gpu=self.cluster.charges.gpu)
+        before = self.get(BindRequest, request.key)
+        generation = 1 if before is None else before.metadata.generation + 1
+        request = with_uid(replace(request, metadata=replace(request.metadata, generation=generation)))
+        self.put(request)
+        return request
+
+    def set_phase(self, request: BindRequest, phase: str) -> None:
+        """Write how far the binder got."""
+        status = BindRequestStatus(phase=phase, observed_generation=request.metadata.generation)
+        self.put(replace(request, status=status))
+
+    def bind(self, assignment: Assignment) -> None:
+        """Allocate and reserve the pod's claims, bind it and start it. Its BindRequest keeps its volumes."""
+        request = self.write_request(assignment)
+        if (pod := self.allocate(request, assignment.pod)) is not None:
+            ready = replace(pod.status, conditions=(PodCondition(READY, "True"),))
+            self.put(with_kept_queue(replace(pod, status=ready), assignment.queue))
+            self.set_phase(request, SUCCEEDED)
+
+    def allocate(self, request: BindRequest, pod: Pod) -> Pod | None:
+        """Return the pod as it runs once it is bound, and write its claims; None if the request does not fit it."""
+        plan = make_plan(request, pod)
+        if not isinstance(plan, Plan):
+            return None
+        for one in plan.regular:
+            if (claim := self.get(ResourceClaim, one.key)) is not None:
+                self._reserve(claim, plan, one.allocation)
+        status = replace(pod.status, phase="Running", start_time=time_of(self.time), nominated_node_name="")
+        special = None
+        if plan.extended is not None:
+            special = with_uid(special_claim(plan, special_names(pod.metadata.name, pod.metadata.uid, "")[0]))
+            self._reserve(special, plan, plan.extended.allocation)
+            status = replace(status, extended_resource_claim_status=plan.pod_status(special))
+        status = replace(status, node_allocatable_resource_claim_statuses=plan.taken_of_node(special))
+        return Pod(pod.metadata, replace(pod.spec, node_name=plan.node), status)
+
+    def release(self, asked: ClaimRelease) -> None:
+        """Take a PodGroup out of its claim."""
+        claim = self.get(ResourceClaim, asked.claim)
+        if claim is not None:
+            self.put(replace(claim, status=released(claim, asked.group_uid, None)))
+
+    def finish(self, pod: Pod, phase: str) -> Pod:
+        """Return the pod after its containers have ended. Its own claims are deleted, and others are released."""
+        claims, uid = self.claims_of(pod), pod.metadata.uid
+        finished = replace(pod, status=replace(pod.status, phase=phase))
+        self.put(finished)
+        for claim in claims:
+            if _is_made_for(claim, pod):
+                self.remove(claim)
+            elif any(user.uid == uid for user in claim.status.reserved_for):
+                self.put(replace(claim, status=released(claim, uid, None)))
+        if (request := self.get(BindRequest, pod.key)) is not None:
+            self.remove(request)
+        return finished
+
+    def delete(self, pod: Pod) -> None:
+        """Remove a pod once its containers have ended; before that it would count as force-deleted."""
+        self.remove(self.finish(pod, "Failed"))
+
+    def recreate(self, pod: Pod) -> None:
+        """Replace a pod by a pending one of the same name, with new claims from its templates."""
+        meta = pod.metadata
+        names = [ObjectKey(meta.namespace, f"{meta.name}-{one.name}") for one in pod.spec.volumes if one.ephemeral]
+        claims = [self.get(ResourceClaim, key) for key in claim_keys(pod).values()]
+        volumes = [self.get(PersistentVolumeClaim, key) for key in names]
+        self.delete(pod)
+        status = PodStatus(resource_claim_statuses=pod.status.resource_claim_statuses)
+        successor = self._renewed(Pod(meta, replace(pod.spec, node_name=""), status))
+        fresh: list[ResourceClaim | PersistentVolumeClaim] = [
+            *(ResourceClaim(metadata=one.metadata, spec=one.spec) for one in claims if one),
+            *(_unbound(one) for one in volumes if one),
+        ]
+        for one in fresh:
+            if _is_made_for(one, pod):
+                owned = replace(one.metadata, owner_references=(owned_by(successor),))
+                self.put(self._renewed(replace(one, metadata=owned)))
+        self.put(successor)
+
+    def claims_of(self, pod: Pod) -> list[ResourceClaim]:
+        """Return the claims that the pod names, and those that name the pod."""
+        keys = (*claim_keys(pod).values(), *sorted(self._held.get(pod.metadata.uid, ())))
+        return [claim for key in dict.fromkeys(keys) if (claim := self.get(ResourceClaim, key))]
+
+    def _renewed(self, value: T) -> T:
+        uid, now = uid_of("successor", value.metadata.uid), time_of(self.time)
+        return replace(value, metadata=replace(value.metadata, uid=uid, creation_timestamp=now, deletion_timestamp=""))
+
+    def _reserve(self, claim: ResourceClaim, plan: Plan, allocation: AllocationResult | None) -> None:
+        self.put(replace(claim, status=reserved(claim, plan.consumer_of(claim), allocation, "")))
+
+
+def _unbound(claim: PersistentVolumeClaim) -> PersistentVolumeClaim:
+    return PersistentVolumeClaim(replace(claim.metadata, annotations={}), replace(claim.spec, volume_name=""))
+
+
+def _is_made_for(value: KubernetesObject, pod: Pod) -> bool:
+    owner = value.metadata.controller
+    return owner is not None and owner.uid == pod.metadata.uid

@@ -1,0 +1,97 @@
+"""Reads a pasted manifest, and checks that it could be created beside the objects of a cluster."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from dra_cli.emulation.loaded_manifests import CONTROLLERS, ManifestSubject, complete, subject_of
+from dra_cli.manifests.identity import Names
+from dra_cli.manifests.load import Loaded, load_text
+from dra_cli.simulation.whatif.whatif_values import PASTED, WhatIfQuestion
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.model.base import ObjectMeta
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import PodGroup
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.wire import KubernetesObject, UnknownKindError, read
+
+MOST_PASTED_PODS = 10_000
+_NEVER_SHARED = (Pod, PodGroup, ResourceClaim, Node, *CONTROLLERS)
+"""Of the other kinds, a manifest often repeats what the cluster has: a template, a class, a queue."""
+
+
+def pasted_objects(question: WhatIfQuestion) -> Loaded:
+    """Return the objects of the text. Raises `UnusableInputError` for all that is wrong in any cluster."""
+    text = question.text.encode(errors="replace").decode("utf-8-sig").replace("\r\n", "\n")
+    loaded, settings = load_text(PASTED, text), question.arguments
+    alone = complete(
+        loaded,
+        question.namespace,
+        scheduler_names=settings.scheduler_names,
+        gpu=settings.gpu,
+        most_pods=MOST_PASTED_PODS,
+    )
+    if alone.problems:
+        raise UnusableInputError(*alone.problems)
+    if not loaded.manifests:
+        raise UnusableInputError(InputProblem(PASTED, "input", "-", "expected at least one object, as YAML or JSON"))
+    return loaded
+
+
+def beside(loaded: Loaded, namespace: str, stored: Sequence[KubernetesObject]) -> Loaded:
+    """Return the cluster with the pasted objects that it lacks. Raises `UnusableInputError` if a name is taken."""
+    cluster, names = _Existing(stored), Names(namespace)
+    new, problems = [], list[InputProblem]()
+    for manifest in loaded.manifests:
+        raw = names.complete(manifest).raw
+        if not cluster.has_equal(raw):
+            new.append(manifest)
+            problems += cluster.clashes(raw)
+    if problems:
+        raise UnusableInputError(*problems)
+    return replace(loaded, manifests=tuple(new), stored=stored)
+
+
+class _Existing:
+    """The names and UIDs that are taken. A JobSet, for one, is known only as the owner of other objects."""
+
+    def __init__(self, stored: Sequence[KubernetesObject]) -> None:
+        self._objects = {subject_of(value): value for value in stored}
+        self._uids = {value.metadata.uid for value in stored} - {""}
+        self._owners = {
+            ManifestSubject(owner.kind, ObjectKey(value.metadata.namespace, owner.name))
+            for value in stored
+            for owner in value.metadata.owner_references
+        }
+
+    def has_equal(self, raw: Mapping[str, object]) -> bool:
+        value = _value_of(raw)
+        there = None if value is None or isinstance(value, _NEVER_SHARED) else self._objects.get(subject_of(value))
+        return there is not None and value is not None and _bare(there) == _bare(value)
+
+    def clashes(self, raw: Mapping[str, object]) -> Iterator[InputProblem]:
+        metadata, value = raw.get("metadata"), _value_of(raw)
+        if not isinstance(metadata, Mapping):
+            return
+        key = ObjectKey(str(metadata.get("namespace", "")), str(metadata.get("name", "")))
+        subject = ManifestSubject(str(raw["kind"]), key) if value is None else subject_of(value)
+        if subject in self._objects or subject in self._owners:
+            message = f"expected a new name: the cluster has a {subject.kind} of this name already"
+            yield InputProblem(PASTED, str(subject), "$.metadata.name", message)
+        elif str(metadata.get("uid")) in self._uids:
+            message = "expected no UID of another object: remove uid and status from a copy"
+            yield InputProblem(PASTED, str(subject), "$.metadata.uid", message)
+
+
+def _value_of(raw: Mapping[str, object]) -> KubernetesObject | None:
+    with suppress(UnknownKindError):
+        return read(raw)
+    return None
+
+
+def _bare(value: KubernetesObject) -> list[object]:
+    """Return what the author of an object decides."""
+    fields = (getattr(value, name) for name in value.__struct_fields__ if name != "status")
+    return [one for one in fields if not isinstance(one, ObjectMeta)]

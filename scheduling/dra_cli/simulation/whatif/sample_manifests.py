@@ -1,0 +1,108 @@
+"""Manifests to start from, with the names that the cluster at hand has."""
+
+import json
+import re
+from typing import NamedTuple
+
+from dra_cli.emulation.admission import BUILT_IN_PRIORITIES
+from dra_cli.sources.snapshots import Snapshot
+from dra_scheduling.model.crds.podgroups import DEFAULT_QUEUE, QUEUE_LABEL, PriorityClass
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.slices import DeviceClass
+
+TEMPLATE = """\
+apiVersion: resource.k8s.io/v1
+kind: ResourceClaimTemplate
+metadata: {{name: what-if-gpus}}
+spec:
+  spec:
+    devices:
+      requests:
+        - name: gpu
+          exactly: {{deviceClassName: {device_class}, count: {count}}}
+---
+"""
+POD_SPEC = """\
+schedulerName: {scheduler}
+{priority}restartPolicy: Never
+resourceClaims: [{{name: gpu, resourceClaimTemplateName: what-if-gpus}}]
+containers:
+  - name: main
+    image: example.com/trainer
+    resources: {{requests: {{cpu: 1}}, claims: [{{name: gpu}}]}}
+"""
+POD = """\
+apiVersion: v1
+kind: Pod
+metadata:
+  name: what-if
+{labels}spec:
+"""
+JOB = """\
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: what-if
+{labels}  annotations: {{kai.scheduler/batch-min-member: "2"}}
+spec:
+  parallelism: 2
+  template:
+    spec:
+"""
+JOBSET = """\
+apiVersion: jobset.x-k8s.io/v1alpha2
+kind: JobSet
+metadata:
+  name: what-if
+{labels}spec:
+  replicatedJobs:
+    - name: workers
+      replicas: 2
+      template:
+        spec:
+          parallelism: 2
+          completions: 2
+          template:
+            spec:
+"""
+
+
+class SampleManifest(NamedTuple):
+    """A workload that ends with the key of its pod spec, whose pods ask for so many `devices` each."""
+
+    title: str
+    head: str
+    devices: int
+    is_urgent: bool = False
+
+
+SAMPLES = {
+    "pod": SampleManifest("Pod with one GPU", POD, 1),
+    "job": SampleManifest("Gang of two", JOB, 4),
+    "urgent": SampleManifest("Urgent gang", JOB, 8, is_urgent=True),
+    "jobset": SampleManifest("JobSet", JOBSET, 2),
+}
+
+
+def sample_text(sample: SampleManifest, snapshot: Snapshot, queue: str = "") -> str:
+    """Return the sample for the cluster's class of GPUs, in this queue or else in one that takes jobs."""
+    classes = sorted(key.name for key in snapshot.by_key(DeviceClass))
+    gpus = [name for name in classes if name in snapshot.arguments.gpu.device_classes]
+    queues = snapshot.by_key(Queue).values()
+    leaves = sorted({one.metadata.name for one in queues} - {one.spec.parent_queue for one in queues})
+    queue = queue or (DEFAULT_QUEUE if DEFAULT_QUEUE in leaves else next(iter(leaves), ""))
+    ranked = snapshot.by_key(PriorityClass).values() if sample.is_urgent else ()
+    priorities = [(one.value, one.metadata.name) for one in ranked if one.metadata.name not in BUILT_IN_PRIORITIES]
+    priority = f"priorityClassName: {_scalar(max(priorities)[1])}\n" if priorities else ""
+    if sample.is_urgent and not priorities:
+        priority = "priority: 1000\n"
+    head = sample.head.format(labels=f"  labels: {{{QUEUE_LABEL}: {_scalar(queue)}}}\n" if queue else "")
+    spec = POD_SPEC.format(scheduler=_scalar(min(snapshot.arguments.scheduler_names)), priority=priority)
+    indent = " " * (head.splitlines()[-1].index("spec:") + 2)
+    template = TEMPLATE.format(device_class=_scalar([*gpus, *classes, "gpu.nvidia.com"][0]), count=sample.devices)
+    return template + head + "".join(indent + line for line in spec.splitlines(keepends=True))
+
+
+def _scalar(name: str) -> str:
+    """Return a name as YAML: in quotes, unless it can be nothing but text."""
+    return name if re.fullmatch(r"[a-z](?=.*[-.]|.{5})[-.a-z0-9]*", name) else json.dumps(name)

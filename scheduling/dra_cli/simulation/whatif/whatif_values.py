@@ -1,0 +1,106 @@
+"""The question of a what-if, and its answer."""
+
+import argparse
+from enum import Enum
+
+import msgspec
+
+from dra_cli.terminal.output import Table
+from dra_cli.terminal.problems import InputProblem
+from dra_scheduling.model.ids import ObjectKey
+
+PASTED = "manifest"
+"""What messages call the pasted text. It is never opened as a file."""
+OUT_OF_MEMORY = 3
+"""The exit code of a child process that has reached its limit."""
+
+
+class WhatIfQuestion(msgspec.Struct, frozen=True, kw_only=True):
+    """A manifest for a `namespace` at a time. `arguments` are the flags that stand for the scheduler's settings.
+
+    With `plays_line` the jobs that wait already get their turns even in a large cluster.
+    """
+
+    text: str
+    namespace: str
+    now: str
+    arguments: argparse.Namespace
+    plays_line: bool = False
+
+
+class PodProspect(Enum):
+    """What would become of a pending pod."""
+
+    STARTS = "starts"
+    EVICTS = "evicts"
+    """It starts once other pods have left its node."""
+    NEW_NODE = "new-node"
+    WAITS = "waits"
+    UNSEEN = "unseen"
+    """It is not this scheduler's to place."""
+
+
+class WhatIfDepth(Enum):
+    """How much has been played."""
+
+    AHEAD = "ahead"
+    """The pasted pods had their turns, and the jobs that wait already had none."""
+    IN_LINE = "in-line"
+    """All had their turns, as in `dra simulate`."""
+    COMPARED = "compared"
+    """It is also known what changes for the other jobs."""
+
+
+class PastedPods(msgspec.Struct, frozen=True, kw_only=True):
+    """A pod of the manifest, and so many `more` of its job that have the same prospect for the same reason."""
+
+    pod: ObjectKey
+    more: int = 0
+    prospect: PodProspect
+    queue: str = ""
+    node: str = ""
+    node_claim: str = ""
+    devices: str = ""
+    message: str = ""
+
+
+class WhatIfVictim(msgspec.Struct, frozen=True, kw_only=True):
+    """A running pod that would be evicted."""
+
+    pod: ObjectKey
+    node: str
+    queue: str
+    reason: str
+    preemptor: str
+
+
+class OtherPod(msgspec.Struct, frozen=True, kw_only=True):
+    """A pod that waits already, with its prospect `before` the manifest is applied and `after`."""
+
+    pod: ObjectKey
+    before: PodProspect
+    after: PodProspect
+    message: str
+
+
+class WhatIfAnswer(msgspec.Struct, frozen=True, kw_only=True):
+    """What the manifest changes. With `problems` or a `failure` nothing else is known.
+
+    `spared` counts the running pods that a search for victims left alone, by why.
+    """
+
+    problems: tuple[InputProblem, ...] = ()
+    failure: str = ""
+    depth: WhatIfDepth = WhatIfDepth.COMPARED
+    waiting: int = 0
+    """The pods that wait already."""
+    pods: tuple[PastedPods, ...] = ()
+    victims: tuple[WhatIfVictim, ...] = ()
+    spared: dict[str, int] = msgspec.field(default_factory=dict)
+    node_claims: Table = Table(headers=(), rows=())
+    others: tuple[OtherPod, ...] = ()
+    notes: tuple[str, ...] = ()
+
+    def count(self, *prospects: PodProspect) -> int:
+        """Return how many pods of the manifest have one of these prospects; without any, how many there are."""
+        return sum(1 + one.more for one in self.pods if not prospects or one.prospect in prospects)

@@ -1,0 +1,68 @@
+"""Turns the changes of a whole cluster into those that one shard's scheduler sees."""
+
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.jobs.shard_scope import ShardScope, SpeakingObject, speakers_of
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.kept_queue import kept_queue
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import DEFAULT_SHARD, Shard
+from dra_scheduling.wire import KubernetesObject
+
+Kind = type[KubernetesObject]
+SHOWN_SHARDS = 5
+
+
+class ShardSight:
+    """Unlike the operator it drops nothing to save memory, so it need not fetch anything later."""
+
+    def __init__(self, shard: Shard, scheduler_names: frozenset[str]) -> None:
+        self.scope = ShardScope(shard, scheduler_names)
+        self._followed: dict[tuple[Kind, ObjectKey], KubernetesObject] = {}
+        self._dependents: dict[str, set[ObjectKey]] = {}
+        """The pods that have named a group, an owner or a queue."""
+
+    def changes(
+        self, kind: Kind, key: ObjectKey, value: KubernetesObject | None, pods: Mapping[ObjectKey, Pod]
+    ) -> Iterator[tuple[Kind, ObjectKey, KubernetesObject | None]]:
+        """Yield the change as the shard sees it, and those that follow for the `pods` that it has seen."""
+        yield kind, key, None if value is None else self.scope.seen(value)
+        if isinstance(value, Pod):
+            for name in filter(None, (*speakers_of(value), kept_queue(value))):
+                self._dependents.setdefault(name, set()).add(key)
+        last = value or self._followed.pop((kind, key), None)
+        if not isinstance(last, Queue | SpeakingObject):
+            return
+        if value is not None:
+            self._followed[kind, key] = value
+        changed = self.scope.follow(last, is_gone=value is None)
+        names = {name for one in changed for name in self._dependents.get(one, ())}
+        yield from [(Pod, name, self.scope.seen(pods[name])) for name in sorted(names) if name in pods]
+
+
+def shards_among(nodes: Iterable[Node], label: str) -> list[str]:
+    """Return the shards of the nodes; none if no node has the label."""
+    found = {Shard(DEFAULT_SHARD, label).named_in(one.metadata.labels) for one in nodes}
+    return [] if found == {DEFAULT_SHARD} else sorted(found)
+
+
+def shards_note(shards: Sequence[str], label: str, remedy: str) -> str:
+    """Return that an answer ignores these shards."""
+    return (
+        f"The label {label} divides the nodes into the shards {in_short(shards, SHOWN_SHARDS)}, but they are shown "
+        f"as one cluster. For the shares and decisions of a shard, {remedy}."
+    )
+
+
+def mention_shards(shards: Sequence[str], label: str, remedy: str) -> None:
+    """Say that on standard error, if there are several."""
+    if len(shards) > 1:
+        sys.stderr.write(f"note: {shards_note(shards, label, remedy)}\n")
+
+
+def mention_empty_shard(shard: Shard) -> None:
+    """Say on standard error that no node is in this shard."""
+    sys.stderr.write(f"note: The shard {shard.name} has no nodes: none matches {shard.selector}.\n")

@@ -1,0 +1,256 @@
+"""The objects that a command looks at: those of files, those of a cluster, or a cluster's as they change."""
+
+import argparse
+import sys
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from enum import Enum, auto
+from functools import cached_property
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, TypeVar, cast
+
+from dra_cli.emulation.ignored_input import mention_ignored
+from dra_cli.emulation.loaded_manifests import complete
+from dra_cli.emulation.workload_controllers import Workload
+from dra_cli.manifests.load import SUFFIXES, load
+from dra_cli.reports.nodeclaim_progress import time_now
+from dra_cli.sources.scheduler_flags import topology_args_of
+from dra_cli.sources.shard_filter import ShardSight, mention_empty_shard, mention_shards, shards_among
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.cluster import DEFAULT_SCHEDULER_NAMES
+from dra_scheduling.fit.scoring.profiles import profile_named
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pod_topology import DEFAULT_TOPOLOGY_ARGS
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.model.shards import SHARD_LABEL, Shard
+from dra_scheduling.wire import KubernetesObject, key_of
+
+if TYPE_CHECKING:
+    from dra_cli.sources.live_cluster import LiveCluster
+
+K = TypeVar("K", bound=KubernetesObject)
+T = TypeVar("T")
+ChangeWatcher = Callable[[type[KubernetesObject], ObjectKey, KubernetesObject | None, KubernetesObject | None], None]
+Kinds = Sequence[type[KubernetesObject]]
+MOST_LINES = 3
+
+
+class ReadScope(Enum):
+    """How much of a cluster a command reads, and what it makes of a user who may not read all of it."""
+
+    ALL = auto()
+    """Its kinds in all namespaces, or there is no answer."""
+    NAMESPACE = auto()
+    """Its kinds in the given namespace; without one in all, or else in that of the context."""
+    PERMITTED = auto()
+    """Every kind as far as the user may; its own kinds in one namespace at least."""
+
+
+class Snapshot:
+    """Objects at one time (`now`, RFC 3339), with what cannot be used of their files.
+
+    `source` is what messages call their origin, `namespace` is where a name without one is looked for. `workloads`
+    are those of files, of whatever kind. `unseen` are the kinds that the user may not list; where `is_partial`, too
+    much is missing to repeat the scheduler's decisions.
+    """
+
+    def __init__(self, arguments: argparse.Namespace, source: str, namespace: str = "default") -> None:
+        self.arguments = arguments
+        self.source = source
+        self.namespace = namespace
+        self.now: str = arguments.now or time_now()
+        self.problems: tuple[InputProblem, ...] = ()
+        self.workloads: Sequence[Workload] = ()
+        self.unseen: frozenset[type[KubernetesObject]] = frozenset()
+        self.is_partial = False
+        self._objects: dict[tuple[type[KubernetesObject], ObjectKey], KubernetesObject] = {}
+        self._by_kind: defaultdict[type, dict[ObjectKey, Any]] = defaultdict(dict)
+        self._kept: dict[object, object] = {}
+        self._outdated_by: defaultdict[type, set[object]] = defaultdict(set)
+        self.watchers: list[ChangeWatcher] = []
+        """Called after each change with kind, key, and the object before and after it. They only take notes."""
+        settings = vars(arguments)
+        self.shard_label: str = settings.get("shard_label", SHARD_LABEL)
+        self.scheduler_names: frozenset[str] = settings.get("scheduler_names", DEFAULT_SCHEDULER_NAMES)
+        shard = settings.get("shard")
+        self.shard = ShardSight(Shard(shard, self.shard_label), self.scheduler_names) if shard else None
+        """With `--shard`, the objects are those that its scheduler sees."""
+        self.reads_nodes = True
+
+    @property
+    def unchosen_shards(self) -> list[str]:
+        """The shards that the nodes are labelled with, unless one was chosen."""
+        return [] if self.shard is not None else shards_among(self.by_key(Node).values(), self.shard_label)
+
+    def of_shard(self, name: str) -> "Snapshot":
+        """Return the same objects as a shard sees them."""
+        views: dict[str, Snapshot] = self.kept(_no_views, object)
+        if name not in views:
+            view = Snapshot(argparse.Namespace(**{**vars(self.arguments), "shard": name}), self.source, self.namespace)
+            view.workloads, view.unseen, view.is_partial = self.workloads, self.unseen, self.is_partial
+            view.add(self._objects.values())
+            views[name] = view
+        views[name].now = self.now
+        return views[name]
+
+    def mention_shards(self) -> None:
+        """Say on standard error that an answer about the whole cluster is not that of any scheduler.
+
+        A chosen shard without nodes is mentioned too, since its name may be mistyped.
+        """
+        if self.shard is not None and self.reads_nodes and Node not in self.unseen and not self.by_key(Node):
+            mention_empty_shard(self.shard.scope.shard)
+        elif "shard" in self.arguments:
+            mention_shards(self.unchosen_shards, self.shard_label, "add --shard NAME")
+
+    @property
+    def objects(self) -> list[KubernetesObject]:
+        """All objects."""
+        return list(self._objects.values())
+
+    @cached_property
+    def cluster(self) -> Cluster:
+        """The objects as scheduling sees them, by the settings among the arguments. Changes are applied to it."""
+        settings = vars(self.arguments)
+        names, gpu = self.scheduler_names, settings.get("gpu", DEFAULT_GPU)
+        profile = profile_named(settings.get("profile", "pack"))
+        topology = topology_args_of(self.arguments) if "profile" in settings else DEFAULT_TOPOLOGY_ARGS
+        cluster = Cluster(names, self.arguments.features, profile=profile, topology_args=topology, gpu=gpu)
+        for value in self._objects.values():
+            cluster.apply(value)
+        return cluster
+
+    def of(self, kind: type[K]) -> list[K]:
+        """Return the objects of one kind, by namespace and name."""
+        found = (some.values() for own, some in self._by_kind.items() if issubclass(own, kind))
+        return sorted((value for some in found for value in some), key=key_of)
+
+    def by_key(self, kind: type[K]) -> Mapping[ObjectKey, K]:
+        """Return the objects of one kind, in no order and at no cost; the mapping follows the changes."""
+        return self._by_kind[kind]
+
+    def kept(self, build: Callable[["Snapshot"], T], *kinds: type) -> T:
+        """Return what `build` makes of this snapshot, built again only after an object of these kinds has changed.
+
+        `object` stands for every kind. Without kinds it is built once, and may follow by `watchers`.
+        """
+        if build not in self._kept:
+            self._kept[build] = build(self)
+            for kind in kinds:
+                self._outdated_by[kind].add(build)
+        return cast("T", self._kept[build])
+
+    def add(self, objects: Iterable[KubernetesObject]) -> None:
+        """Take in these objects."""
+        for value in objects:
+            self.change(type(value), key_of(value), value)
+
+    def change(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
+        """Take in the new state of an object, None if it is gone."""
+        if self.shard is None:
+            self._set(kind, key, value)
+            return
+        for change in self.shard.changes(kind, key, value, self.by_key(Pod)):
+            self._set(*change)
+
+    def _set(self, kind: type[KubernetesObject], key: ObjectKey, value: KubernetesObject | None) -> None:
+        cluster: Cluster | None = vars(self).get("cluster")
+        before = self._objects.get((kind, key))
+        if value is not None:
+            self._objects[kind, key] = self._by_kind[kind][key] = value
+            if cluster is not None:
+                cluster.apply(value)
+        elif before is None:
+            return
+        else:
+            del self._objects[kind, key], self._by_kind[kind][key]
+            if cluster is not None:
+                cluster.remove(kind, key)
+        for build in (*self._outdated_by.pop(kind, ()), *self._outdated_by.pop(object, ())):
+            self._kept.pop(build, None)
+        for watcher in self.watchers:
+            watcher(kind, key, before, value)
+
+
+def _no_views(_: Snapshot) -> dict[str, Snapshot]:
+    return {}
+
+
+def snapshots(
+    arguments: argparse.Namespace, kinds: Kinds = (), optional: Kinds = (), scope: ReadScope = ReadScope.ALL
+) -> Iterator[Snapshot]:
+    """Yield the objects of the files or else of the cluster, and of a cluster again after each change.
+
+    Of a cluster only `kinds` are read (by default all), and the `optional` ones if the user may.
+    Raises `UnusableInputError`.
+    """
+    if arguments.paths:
+        yield _of_files(arguments)
+        return
+    if Path(name := arguments.name or "").suffix in SUFFIXES and Path(name).is_file():
+        raise UnusableInputError(InputProblem(name, "file", "-", f"expected a name; to read the file: -f {name}"))
+    from dra_cli.sources.live_cluster import LiveCluster  # noqa: PLC0415  commands on files need not load an HTTP client
+
+    live = LiveCluster(arguments.context, arguments.kubeconfig, arguments.namespace)
+    snapshot = Snapshot(arguments, "cluster", live.namespace)
+    read = () if scope is ReadScope.PERMITTED else (*kinds, *optional)
+    snapshot.reads_nodes = not read or Node in read
+    namespace = arguments.namespace if scope is ReadScope.NAMESPACE else None
+    for changes in live.follow(*read, namespace=namespace, partial=bool(optional) or scope is not ReadScope.ALL):
+        snapshot.unseen |= {kind.model for kind in live.unseen}
+        snapshot.is_partial |= live.is_partial
+        if scope is not ReadScope.PERMITTED or live.is_partial:
+            _insist(live, kinds, everywhere=scope is ReadScope.ALL or arguments.all_namespaces)
+        _mention_gaps(live)
+        snapshot.now = arguments.now or time_now()
+        for change in changes:
+            snapshot.change(*change)
+        yield snapshot
+
+
+def objects_of(arguments: argparse.Namespace) -> tuple[Sequence[KubernetesObject], str, tuple[InputProblem, ...]]:
+    """Return the objects of the given files or else of the cluster, the time, and what cannot be used of files."""
+    snapshot = next(snapshots(arguments))
+    return snapshot.objects, snapshot.now, snapshot.problems
+
+
+def everything(live: "LiveCluster", *only: type[KubernetesObject]) -> list[KubernetesObject]:
+    """Return all that a cycle sees, or only these kinds, and tell on standard error what of it cannot be read.
+
+    Raises `UnusableInputError`.
+    """
+    objects = list(live.objects(*only))
+    _mention_gaps(live)
+    return objects
+
+
+def _insist(live: "LiveCluster", needed: Kinds, *, everywhere: bool) -> None:
+    """Raise `UnusableInputError` in the words of the server if it refused a needed kind."""
+    for kind, refusal in (live.unseen | live.narrowed if everywhere else live.unseen).items():
+        if kind.model in needed and refusal not in live.skipped:
+            raise UnusableInputError(refusal)
+
+
+def _mention_gaps(live: "LiveCluster") -> None:
+    """Tell once what could not be read."""
+    unseen = [kind.plural + kind.qualifier for kind, refusal in live.unseen.items() if refusal not in live.skipped]
+    for kinds in [", ".join(unseen)] if len(unseen) > MOST_LINES else unseen:
+        sys.stderr.write(f"passed over: {kinds}, which you may not list\n")
+    if live.narrowed:
+        kinds = ", ".join(kind.plural + kind.qualifier for kind in live.narrowed)
+        sys.stderr.write(f"passed over: {kinds} outside of namespace {live.namespace}, which you may not list\n")
+    sys.stderr.writelines(f"passed over: {problem}\n" for problem in live.skipped)
+    for noted in (live.skipped, live.unseen, live.narrowed):
+        noted.clear()
+
+
+def _of_files(arguments: argparse.Namespace) -> Snapshot:
+    world = complete(load(arguments.paths), now=arguments.now)
+    if not world.problems:
+        mention_ignored(world)
+    snapshot = Snapshot(arguments, "input")
+    snapshot.now, snapshot.problems, snapshot.workloads = world.now, world.problems, world.workloads
+    snapshot.add(world.objects)
+    return snapshot

@@ -1,0 +1,150 @@
+"""The map of all devices, by rack and node. A large cluster is summed up by rack, and drawn page by page."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
+from itertools import groupby
+from typing import NamedTuple
+
+from dra_cli.commands.claims.run import claim_report
+from dra_cli.reports.device_census import DeviceCounts, added_counts
+from dra_cli.reports.device_racks import NodeRack, natural_order, node_racks
+from dra_cli.reports.device_report import NETWORK, DevicesOfNode, device_report, node_devices
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.device_filters import STATES, DeviceFilter, model_figures
+from dra_cli.ui.map_cells import CellGrid, CellPart, cell_grid, most_parts
+from dra_cli.ui.page_contract import Paged, PageRequest, Rendering
+from dra_cli.ui.queue_marks import QueueMarks, queue_marks_of
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.pods import Node
+
+PARTS_A_PAGE = 1_200
+NODE_WEIGHT = 4
+"""A node's name and frame are as long as so many cells."""
+CELLS_A_NODE = 64
+RACKS_A_PAGE = 120
+NO_RACK, NETWORK_RACK = NodeRack("", "No rack"), NodeRack("", "Network-attached")
+
+
+class NodeTile(NamedTuple):
+    """A node on the map, or a pool whose devices belong to no node. `notes` are pairs of a word and its tone."""
+
+    devices: DevicesOfNode
+    is_pool: bool
+    grid: CellGrid
+    notes: Sequence[tuple[str, str]]
+
+
+class RackPanel(NamedTuple):
+    """A rack with the sums of all its selected nodes, and the tiles of those on this page."""
+
+    rack: NodeRack
+    nodes: int
+    counts: DeviceCounts
+    tiles: Sequence[NodeTile] = ()
+
+
+Placed = tuple[NodeRack, DevicesOfNode]
+
+
+def devices_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the map."""
+    wanted, rack_name = DeviceFilter(snapshot, request), request.query.get("rack", "")
+    placed = [
+        (rack, node)
+        for rack, node in _placed(snapshot)
+        if rack_name in {"", rack.name}
+        and wanted.has_node(node)
+        and (not request.search or request.finds(rack.name, node.node, node.words))
+    ]
+    racks = {}
+    for rack, members in groupby(placed, key=lambda one: one[0]):
+        counts = [node.counts for _, node in members]
+        racks[rack] = RackPanel(rack, len(counts), added_counts(counts))
+    paged = _paged(placed, request)
+    panels = [
+        racks[rack]._replace(tiles=[_tile(snapshot, rack, node) for _, node in members])
+        for rack, members in groupby(paged.rows, key=lambda one: one[0])
+    ]
+    has_none = not device_report(snapshot).nodes
+    claims = request.paged(snapshot.of(ResourceClaim) if has_none else (), parameter="claims")
+    values = {
+        "figures": model_figures(snapshot, request),
+        "panels": panels,
+        "paged": paged,
+        "racks": request.paged(list(racks.values()), RACKS_A_PAGE, "racks"),
+        "states": STATES,
+        "has_none": has_none,
+        "claims": claims.of(list(map(claim_report, claims.rows))),
+    }
+    passes = partial(_passes, wanted, request, node_racks(snapshot))
+    return Rendering("devices.html", values | map_values(snapshot, [node for _, node in paged.rows], passes))
+
+
+def _passes(wanted: DeviceFilter, request: PageRequest, racks: Mapping[str, NodeRack], part: CellPart) -> bool:
+    entry, holder = part.entry, part.holder
+    if not request.search:
+        return wanted.has_part(part)
+    names = (holder.queue, *(f"{holder.namespace}/{one}" for one in (holder.claim, *holder.pods))) if holder else ()
+    rack = racks.get(entry.node, NO_RACK) if entry.node else NETWORK_RACK
+    return wanted.has_part(part) and request.finds(
+        rack.name, entry.node or entry.pool, entry.model or entry.driver, *names
+    )
+
+
+def map_values(
+    snapshot: Snapshot, nodes: Sequence[DevicesOfNode], passes: Callable[[CellPart], bool]
+) -> dict[str, object]:
+    """Return what the macros that draw cells need. A cluster without Queues is coloured by namespace."""
+    field = "queue" if snapshot.cluster.queues.objects else "namespace"
+    names = sorted({getattr(user, field) for node in nodes for user in node.users}, key=natural_order)
+    # By all namespaces, so that one keeps its colour from page to page.
+    everyone = () if field == "queue" else device_report(snapshot).nodes.values()
+    namespaces = sorted({user.namespace for node in everyone for user in node.users})
+    marks = snapshot.kept(queue_marks_of, Queue) if field == "queue" else QueueMarks(namespaces)
+    return {"colours": {"by": field, "mark": marks, "names": names, "passes": passes}}
+
+
+def node_notes(snapshot: Snapshot, name: str) -> Iterator[tuple[str, str]]:
+    """Yield what keeps pods from the node's free devices, each with its tone."""
+    cluster = snapshot.cluster
+    state = cluster.nodes.get(name)
+    if state is None:
+        yield from [] if Node in snapshot.unseen else [("no Node", "bad")]
+    elif any(one.key.endswith(("/not-ready", "/unreachable")) for one in state.node.spec.taints):
+        yield "not ready", "bad"
+    elif state.node.spec.unschedulable:
+        yield "cordoned", "warn"
+    if any(one.reservation or one.is_whole_node for one in cluster.holds.on(name)):
+        yield "reserved", "warn"
+
+
+def _placed(snapshot: Snapshot) -> Iterator[Placed]:
+    nodes, racks = device_report(snapshot).nodes, node_racks(snapshot)
+    yield from ((rack if rack.name else NO_RACK, nodes[name]) for name, rack in racks.items() if name in nodes)
+    yield from ((NO_RACK, nodes[name]) for name in sorted(nodes.keys() - racks.keys() - {NETWORK}, key=natural_order))
+    yield from ((NETWORK_RACK, one) for one in _network_pools(nodes))
+
+
+def _network_pools(nodes: Mapping[str, DevicesOfNode]) -> Iterator[DevicesOfNode]:
+    entries = nodes[NETWORK].entries if NETWORK in nodes else ()
+    return (node_devices(pool, members) for (_, pool), members in groupby(entries, key=lambda one: one[:2]))
+
+
+def _paged(placed: Sequence[Placed], request: PageRequest) -> Paged[Placed]:
+    """Return a page of nodes. Pages have about the same number of cells, however many devices a node has."""
+    starts, weight = [0], 0
+    for number, (_, node) in enumerate(placed):
+        if weight >= PARTS_A_PAGE:
+            starts.append(number)
+            weight = 0
+        weight += NODE_WEIGHT + most_parts(node.entries, CELLS_A_NODE)
+    page = request.paged(starts, 1).number
+    start, end = [*starts, len(placed)][page - 1 : page + 1]
+    return Paged(placed[start:end], page, len(starts), len(placed), start + 1, "page")
+
+
+def _tile(snapshot: Snapshot, rack: NodeRack, node: DevicesOfNode) -> NodeTile:
+    is_pool = rack is NETWORK_RACK
+    grid = cell_grid(node.entries, CELLS_A_NODE, is_partial=snapshot.is_partial)
+    return NodeTile(node, is_pool, grid, () if is_pool else tuple(node_notes(snapshot, node.node)))

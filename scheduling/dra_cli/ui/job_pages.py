@@ -1,0 +1,149 @@
+"""The pages of a job and of a pod."""
+
+import re
+from collections import Counter
+from typing import NamedTuple
+
+from dra_cli.reports.eviction_history import Eviction, EvictionHistory, recent_evictions
+from dra_cli.reports.explain.held_devices import HeldDevice, held_by
+from dra_cli.reports.explain.job_reports import JobReport, MemberState, job_report, member_state, pod_report
+from dra_cli.reports.explain.request_cells import count_cells
+from dra_cli.reports.host_tables import SERVES, price_text
+from dra_cli.reports.job_summaries import job_summaries
+from dra_cli.reports.volume_claims import volume_rows
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
+from dra_cli.ui.queue_pages import queue_test
+from dra_scheduling.jobs.job import LONE_POD, JobKey
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import PriorityClass
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+
+MEMBERS, GROUPS, NAMES, OTHER_ROWS = 50, 10, 200, 20
+"""Rows on a page."""
+GONE = "Finished jobs are deleted after a while, and the API server keeps the Events of evictions for about an hour."
+HIDDEN = " It may also be in a namespace that you may not read."
+SELECTION = re.compile(r" \(class [^ ,)]+(?:, selectors? .*?)?\)(?=: )")
+REQUEST = re.compile(r'^claim "[^"]*" request "[^"]*": ')
+
+
+class MemberRow(NamedTuple):
+    """A pod in the table of members."""
+
+    pod: Pod
+    state: MemberState
+    subgroup: str
+    node: str
+    devices: tuple[HeldDevice, ...]
+
+
+def job_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the page of a group or a lone pod."""
+    key = JobKey(request.path["namespace"], request.path["name"], request.path["kind"])
+    return _page(snapshot, request, job_report(snapshot, key), str(key))
+
+
+def pod_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the page of a pod, also of one that was evicted and is gone."""
+    key = ObjectKey(request.path["namespace"], request.path["name"])
+    return _page(snapshot, request, pod_report(snapshot, key), f"Pod {key}")
+
+
+def evictions_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the list of all known evictions."""
+    return Rendering("evictions_page.html", {"evictions": request.paged(filtered_evictions(snapshot, request))})
+
+
+def filtered_evictions(snapshot: Snapshot, request: PageRequest) -> list[Eviction]:
+    """Return the evictions that pass the filters, the last one first."""
+    is_in_queue = queue_test(snapshot, request.queue)
+    return [
+        one
+        for one in recent_evictions(snapshot)
+        if request.namespace in {"", one.pod.namespace}
+        and (not request.queue or is_in_queue(one.queue))
+        and request.finds(str(one.pod), one.node, one.reason, one.owner, one.group, str(one.preemptor or ""))
+    ]
+
+
+def _page(snapshot: Snapshot, request: PageRequest, report: JobReport | None, name: str) -> Rendering:
+    if report is None:
+        raise PageError(f"{name} does not exist", GONE + (HIDDEN if snapshot.is_partial else ""))
+    cluster, job = snapshot.cluster, report.job
+    pod = report.pods[0] if report.key.kind == LONE_POD and report.pods else None
+    members = request.paged(sorted(report.pods, key=_by_name), MEMBERS, "members")
+    states = Counter(member_state(cluster, one) for one in report.pods)
+    last = report.evicted[0] if report.evicted and not report.pods else None
+    summaries = job_summaries(snapshot).by_key
+    summary, whole = summaries.get(report.key), summaries.get(job.key if job else report.key)
+    values = {
+        "name": summary.name if summary else report.key.name,
+        "kind": summary.kind if summary else report.key.kind.partition(".")[0],
+        "cause": whole.cause if whole else None,
+        "report": report,
+        "pod": pod,
+        "is_pod": report.key.kind == LONE_POD,
+        "membership": pod and cluster.jobs.membership(pod),
+        "has_queues": bool(cluster.queues) or snapshot.is_partial,
+        "is_priority_known": not (job and job.priority_class and PriorityClass in snapshot.unseen),
+        "states": {state.value: states[state] for state in MemberState if states[state]},
+        "members": members,
+        "rows": [_member(snapshot, report, one) for one in members.rows],
+        "claims": snapshot.by_key(ResourceClaim),
+        "volumes": list(volume_rows(cluster.volumes, pod)) if pod and not snapshot.is_partial else [],
+        "successors": snapshot.kept(EvictionHistory).pods_of(last.pod.namespace, last.owner) if last else [],
+        "faults": request.paged(report.faults, OTHER_ROWS, "faults"),
+        "held": request.paged(report.held, OTHER_ROWS, "held"),
+        "evicted": request.paged(report.evicted, OTHER_ROWS, "evicted"),
+        "evicted_for": request.paged(report.evicted_for, OTHER_ROWS, "victims"),
+    }
+    return Rendering("job.html", values | _verdicts(request, report))
+
+
+def _verdicts(request: PageRequest, report: JobReport) -> dict[str, object]:
+    """Return a page of the groups of nodes, or with `node` in the query that node's group and all its names."""
+    if (found := report.explanation) is None:
+        return {}
+    node = request.query.get("node", "").strip()
+    groups = [one for one in found.nodes if node in one.names] if node else found.nodes
+    types = [one for one in found.supply.groups if not one.view.is_foreign] if found.supply else []
+    requests = next((one.view.requests for one in found.nodes if one.view.requests), ())
+
+    def short(message: str) -> str:
+        """Leave out what the page says once, above all verdicts."""
+        text = SELECTION.sub("", message) if requests else message
+        return REQUEST.sub("", text) if len(requests) == 1 else text
+
+    return {
+        "requests": requests,
+        "short": short,
+        "asked": node,
+        "groups": request.paged(groups, GROUPS, "groups"),
+        "names": request.paged(groups[0].names, NAMES, "names") if node and groups else None,
+        "fitting": sum(len(one.names) for one in found.nodes if one.fits),
+        "node_count": sum(len(one.names) for one in found.nodes),
+        "others_holds": request.paged([one for one in found.holds if not one.is_for_this_pod], OTHER_ROWS, "holds"),
+        "types": request.paged(types, OTHER_ROWS, "types"),
+        "count_cells": count_cells,
+        "price_text": price_text,
+        "serves": SERVES,
+    }
+
+
+def _member(snapshot: Snapshot, report: JobReport, pod: Pod) -> MemberRow:
+    cluster = snapshot.cluster
+    is_placed = cluster.placements.is_committed(pod.key)
+    return MemberRow(
+        pod,
+        member_state(cluster, pod),
+        cluster.jobs.leaf_of(report.job, pod) if report.job else "",
+        pod.spec.node_name or (cluster.placements.node_of(pod.key) if is_placed else ""),
+        held_by(cluster, pod),
+    )
+
+
+def _by_name(pod: Pod) -> tuple[str, int, str]:
+    """Order worker-2 before worker-10."""
+    name = pod.metadata.name
+    return name.rstrip("0123456789"), len(name), name

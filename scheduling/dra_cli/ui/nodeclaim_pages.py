@@ -1,0 +1,78 @@
+"""The pages of the nodes to come: all NodeClaims, and one."""
+
+from collections import Counter
+
+from dra_cli.commands.nodeclaims.run import concerns, fate_of, fate_rows, gate_of, progress_of
+from dra_cli.reports.host_tables import types_of
+from dra_cli.reports.nodeclaim_progress import DELETING, FAILED, PLANNED, phase_of
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.page_contract import PageError, PageRequest, Rendering
+from dra_cli.ui.queue_pages import queue_test
+from dra_scheduling.inventory import nominees_of
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.nodeclaims.conditions_and_steps import INITIALIZED, LAUNCHED, REGISTERED
+
+STEPS = (PLANNED, LAUNCHED, REGISTERED, INITIALIZED)
+ROWS, POD_ROWS = 50, 10
+"""Each waiting pod on the page of a NodeClaim is held against all instance types of the pool."""
+UNSEEN = "You may not list NodeClaims."
+
+
+def nodeclaims_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the NodeClaims that are on their way, those that have failed or are leaving, and the finished ones."""
+    claims = _filtered(snapshot, request)
+    phases = {claim.name: phase_of(claim) for claim in claims}
+    parts = {"coming": STEPS[:-1], "leaving": (FAILED, DELETING), "ready": (INITIALIZED,)}
+    pages = {
+        name: request.paged([one for one in claims if phases[one.name] in some], ROWS, name)
+        for name, some in parts.items()
+    }
+    shown = (claim for paged in pages.values() for claim in paged.rows)
+    values = {
+        "progress": {claim.name: (progress_of(snapshot, claim), nominees_of(claim)) for claim in shown},
+        "counts": Counter(phases.values()),
+        "steps": STEPS,
+        "nodes": snapshot.cluster.nodes,
+        "pods": snapshot.cluster.placements.pods,
+        "has_pools": bool(snapshot.by_key(NodePool)),
+        "hidden": UNSEEN if NodeClaim in snapshot.unseen else "",
+    }
+    return Rendering("nodeclaims.html", {**values, **pages})
+
+
+def nodeclaim_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return one NodeClaim with its gate and its pods. Raises `PageError`."""
+    cluster, name = snapshot.cluster, request.path["name"]
+    claim = cluster.inventory.claims.get(name)
+    if claim is None:
+        raise PageError(f"No NodeClaim {name}", UNSEEN if NodeClaim in snapshot.unseen else "It may have been deleted.")
+    paged = request.paged(nominees_of(claim), POD_ROWS)
+    fates = [(one.key, fate_of(cluster, claim, one, snapshot.now)) for one in paged.rows]
+    values = {
+        "claim": claim,
+        "one": progress_of(snapshot, claim),
+        "gate": gate_of(snapshot, claim),
+        "types": types_of(claim),
+        "steps": STEPS,
+        "nodes": cluster.nodes,
+        "paged": paged,
+        "pods": [(key, cluster.pod(key), fate.message, list(fate_rows(claim, fate))) for key, fate in fates],
+    }
+    return Rendering("nodeclaim.html", values)
+
+
+def _filtered(snapshot: Snapshot, request: PageRequest) -> list[NodeClaim]:
+    cluster, is_wanted = snapshot.cluster, queue_test(snapshot, request.queue)
+
+    def has_queue(claim: NodeClaim) -> bool:
+        pods = filter(None, (cluster.pod(one.key) for one in nominees_of(claim)))
+        return any(is_wanted(cluster.jobs.job_of(pod).queue) for pod in pods)
+
+    return [
+        claim
+        for name, claim in sorted(cluster.inventory.claims.items())
+        if request.finds(name, claim.status.node_name, *claim.metadata.labels.values())
+        and concerns(claim, request.namespace or None)
+        and (not request.queue or has_queue(claim))
+    ]

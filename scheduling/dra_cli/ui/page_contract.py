@@ -1,0 +1,103 @@
+"""What a page is: a function from the snapshot and a request to a template and its values."""
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from http import HTTPStatus
+from typing import Generic, NamedTuple, TypeVar
+
+from dra_cli.sources.snapshots import Snapshot
+
+T = TypeVar("T")
+U = TypeVar("U")
+ROWS = 100
+MOST_DIGITS = 9
+
+
+@dataclass(frozen=True, slots=True)
+class Paged(Generic[T]):
+    """The `rows` of one page of a long list. `parameter` is the part of the query that holds its `number`."""
+
+    rows: Sequence[T]
+    number: int
+    pages: int
+    total: int
+    first: int
+    parameter: str
+
+    @property
+    def last(self) -> int:
+        """The place of the last row in the whole list; like `first`, counted from one."""
+        return self.first + len(self.rows) - 1
+
+    def of(self, rows: Sequence[U]) -> "Paged[U]":
+        """Return the same page with what was made of its rows."""
+        return Paged(rows, self.number, self.pages, self.total, self.first, self.parameter)
+
+
+@dataclass(frozen=True, slots=True)
+class PageRequest:
+    """What is asked for: `path` has the values in the path of the route, `form` those of a POST."""
+
+    route: str
+    path: Mapping[str, str] = field(default_factory=dict)
+    query: Mapping[str, str] = field(default_factory=dict)
+    form: Mapping[str, str] | None = None
+
+    @property
+    def namespace(self) -> str:
+        """The filter by namespace; empty for all."""
+        return self.query.get("namespace", "").strip()
+
+    @property
+    def queue(self) -> str:
+        """The filter by queue; empty for all."""
+        return self.query.get("queue", "").strip()
+
+    @property
+    def model(self) -> str:
+        """The filter by the model of devices; empty for all."""
+        return self.query.get("model", "").strip()
+
+    @property
+    def search(self) -> str:
+        """The text to look for."""
+        return self.query.get("q", "").strip()
+
+    def finds(self, *texts: str) -> bool:
+        """Whether each word of the search is in one of the texts, in any case."""
+        words = self.search.casefold().split()
+        whole = " ".join(texts).casefold() if words else ""
+        return all(word in whole for word in words)
+
+    def paged(self, rows: Sequence[T], size: int = ROWS, parameter: str = "page") -> Paged[T]:
+        """Return the page of the rows that is asked for, or the nearest one that there is."""
+        asked = self.query.get(parameter, "")
+        pages = max(1, -(-len(rows) // size))
+        number = min(max(1, int(asked[:MOST_DIGITS])), pages) if asked.isdecimal() else 1
+        start = (number - 1) * size
+        return Paged(rows[start : start + size], number, pages, len(rows), start + 1, parameter)
+
+
+class Rendering(NamedTuple):
+    """A template and its values."""
+
+    template: str
+    values: Mapping[str, object]
+    status: int = HTTPStatus.OK
+
+
+class Later(NamedTuple):
+    """An answer that takes long. `work` runs beside the other pages, so it must not touch the snapshot."""
+
+    work: Callable[[], Rendering]
+
+
+class PageError(Exception):
+    """There is no such page, or the request is wrong; the user sees the title and the message."""
+
+    def __init__(self, title: str, message: str = "", status: int = HTTPStatus.NOT_FOUND) -> None:
+        super().__init__(title)
+        self.rendering = Rendering("message.html", {"title": title, "message": message}, status)
+
+
+PageFunction = Callable[[Snapshot, PageRequest], Rendering | Later]

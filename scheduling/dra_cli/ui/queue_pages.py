@@ -1,0 +1,229 @@
+"""The pages of the queue tree, of one queue, and of the list of jobs."""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
+from operator import attrgetter
+from typing import NamedTuple
+
+from dra_cli.commands.queues.device_hours import recorded_usage, summed_hours
+from dra_cli.commands.queues.run import AS_WRITTEN, UNSEEN_QUEUES
+from dra_cli.reports.device_report import device_report
+from dra_cli.reports.job_summaries import PHASES, CauseTotal, JobSummaries, JobSummary, cause_totals, job_summaries
+from dra_cli.reports.jobs_of_model import jobs_of_model
+from dra_cli.reports.nodeclaim_progress import age_text
+from dra_cli.reports.queue_positions import bounded_places
+from dra_cli.reports.queue_states import QueueAmounts, QueueSummary, queue_loans, seen_queue_states, tree_lines
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.page_contract import Paged, PageError, PageRequest, Rendering
+from dra_scheduling.model.crds.podgroups import LinePlace
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.queues.amounts import GPU, INFINITE, NODE_RESOURCES, figure
+
+LINE_ROWS, SHORT_ROWS = 50, 20
+DEEPEST_INDENT = 6
+
+
+class QueueBar(NamedTuple):
+    """A resource of a queue, drawn on the `scale` that all bars of that resource have."""
+
+    amounts: QueueAmounts
+    scale: int
+
+    def text(self, field: str) -> str:
+        """Return one of the amounts as the terminal has it."""
+        return figure(self.amounts.name, getattr(self.amounts, field))
+
+
+class TreeRow(NamedTuple):
+    """A queue, with the number of jobs that wait in it and below it."""
+
+    queue: QueueSummary
+    depth: int
+    bars: Sequence[QueueBar]
+    waiting: int
+
+
+class JobLine(NamedTuple):
+    """A job in a table. `devices` are those that it holds and asks for, empty where nothing counts them."""
+
+    job: JobSummary
+    age: str
+    devices: str
+    place: LinePlace = LinePlace()
+    wait: str = ""
+
+
+def queues_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the tree, who borrows from whom, the line, and the device hours."""
+    return Rendering("queues.html", _queue_values(snapshot, request) | {"queue": None})
+
+
+def queue_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the same for one queue and those below it. Raises `PageError`."""
+    name = request.path["name"]
+    state = snapshot.kept(_states, object).get(name)
+    if state is None and not (Queue in snapshot.unseen and name in job_summaries(snapshot).queues):
+        hint = UNSEEN_QUEUES if Queue in snapshot.unseen else "No Queue has this name, and no job names it."
+        raise PageError(f"No queue {name}", hint)
+    values = _queue_values(snapshot, replace(request, query={**request.query, "queue": name}))
+    bars = [QueueBar(one, _scale([one], snapshot)) for one in state.resources] if state else []
+    return Rendering("queues.html", values | {"queue": name, "state": state, "bars": bars})
+
+
+def jobs_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the jobs, the waiting ones first."""
+    summaries, words = job_summaries(snapshot), request.search.casefold().split()
+    jobs = _filtered(snapshot, request, summaries.in_order())
+    for word in words:
+        jobs = [one for one in jobs if word in job_text(one)]
+    causes, counts = cause_totals(jobs), Counter(map(attrgetter("phase"), jobs))
+    phase, reason = request.query.get("state", ""), request.query.get("reason", "")
+    if reason:
+        jobs = [one for one in jobs if one.cause and one.cause.reason == reason]
+    paged = request.paged([one for each in PHASES if phase in {"", each} for one in jobs if one.phase == each])
+    values = {
+        "jobs": paged.of([_job_line(snapshot, one) for one in paged.rows]),
+        "counts": counts,
+        "causes": causes,
+        "has_jobs": bool(summaries.by_key),
+        "has_queues": _has_queues(snapshot),
+        "models": _models(snapshot),
+    }
+    return Rendering("jobs.html", values)
+
+
+def job_text(job: JobSummary) -> str:
+    """Return what a search looks at."""
+    return f"{job.kind} {job.key.namespace}/{job.name} {job.key.name}".casefold()
+
+
+def waiting_reasons(snapshot: Snapshot, request: PageRequest) -> list[CauseTotal]:
+    """Return the waiting jobs that pass the filters, by cause."""
+    return cause_totals(_filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
+
+
+def top_queues(snapshot: Snapshot, request: PageRequest, most: int = 12) -> Sequence[TreeRow]:
+    """Return as many levels of the tree as fit into so many rows, or the beginning of the first one."""
+    rows = _tree(snapshot, request, _filtered(snapshot, request, job_summaries(snapshot).waiting.values()))
+    depths = sorted(one.depth for one in rows)
+    return [one for one in rows if one.depth < max(depths[most], 1)][:most] if len(rows) > most else rows
+
+
+def queue_test(snapshot: Snapshot, top: str) -> Callable[[str], bool]:
+    """Return whether a queue is this one or below it."""
+    return {top, *(name for name, path in snapshot.cluster.queues.attached.items() if top in path)}.__contains__
+
+
+def _has_queues(snapshot: Snapshot) -> bool:
+    return bool(snapshot.cluster.queues) or Queue in snapshot.unseen
+
+
+def _models(snapshot: Snapshot) -> list[str]:
+    return list(dict.fromkeys(map(str, device_report(snapshot).models)))
+
+
+def _states(snapshot: Snapshot) -> dict[str, QueueSummary]:
+    tree = snapshot.cluster.queues
+    names = tree_lines(tree, job_summaries(snapshot).queues) if tree else {}
+    return {one.name: one for one in seen_queue_states(snapshot, names)}
+
+
+def _filtered(snapshot: Snapshot, request: PageRequest, every: Iterable[JobSummary]) -> list[JobSummary]:
+    jobs = list(every)
+    if namespace := request.namespace:
+        jobs = [one for one in jobs if one.key.namespace == namespace]
+    if request.queue:
+        is_wanted = queue_test(snapshot, request.queue)
+        jobs = [one for one in jobs if is_wanted(one.queue)]
+    if request.model:
+        keys = jobs_of_model(snapshot, request.model)
+        jobs = [one for one in jobs if one.key in keys]
+    return jobs
+
+
+def _queue_values(snapshot: Snapshot, request: PageRequest) -> dict[str, object]:
+    waiting = _filtered(snapshot, request, job_summaries(snapshot).waiting.values())
+    top, is_wanted = request.queue, queue_test(snapshot, request.queue)
+    loans = [
+        one
+        for one in queue_loans(list(snapshot.kept(_states, object).values()))
+        if not top or any(is_wanted(name) for name, _ in (*one.borrowers, *one.lenders))
+    ]
+    usage = recorded_usage(snapshot)
+    entries = (one for one in usage.entries if request.namespace in {"", one.namespace})
+    wanted = (one for one in entries if not top or is_wanted(one.queue))
+    hours = sorted(summed_hours(wanted, ("queue", "namespace", "resource")), key=lambda one: -one.hours)
+    return {
+        "tree": request.paged(_tree(snapshot, request, waiting), parameter="tree"),
+        "loans": request.paged(loans, SHORT_ROWS, "loans"),
+        "line": _line(snapshot, request, waiting),
+        "is_cut": bool(waiting) and bounded_places(snapshot).forecast.is_cut,
+        "hours": request.paged(hours, SHORT_ROWS, "hours"),
+        "most_hours": hours[0].hours if hours else 0,
+        "usage": usage,
+        "has_queues": _has_queues(snapshot),
+        "hidden": UNSEEN_QUEUES if Queue in snapshot.unseen else AS_WRITTEN if snapshot.is_partial else "",
+        "models": _models(snapshot),
+        "figure": figure,
+    }
+
+
+def _tree(snapshot: Snapshot, request: PageRequest, waiting: Iterable[JobSummary]) -> list[TreeRow]:
+    tree, top = snapshot.cluster.queues, request.queue
+    states = [one for one in snapshot.kept(_states, object).values() if not top or top in (one.name, *one.path)]
+    counts = Counter[str]()
+    for name, count in Counter(one.queue for one in waiting).items():
+        counts.update(dict.fromkeys(tree.path(name), count))
+    shown = {one.name: _in_the_tree(one) for one in states}
+    by_resource: dict[str, list[QueueAmounts]] = {}
+    for one in (each for some in shown.values() for each in some):
+        by_resource.setdefault(one.name, []).append(one)
+    scales = {name: _scale(some, snapshot) for name, some in by_resource.items()}
+    first = len(tree.path(top)) if top else 1
+    return [
+        TreeRow(
+            state,
+            min(max(len(state.path) - first, 0), DEEPEST_INDENT),
+            [QueueBar(one, scales[one.name]) for one in shown[state.name]],
+            counts[state.name],
+        )
+        for state in states
+    ]
+
+
+def _in_the_tree(state: QueueSummary) -> Sequence[QueueAmounts]:
+    """Return the devices, and CPU and memory where they are bounded. The page of the queue has all."""
+    shown = [
+        one
+        for one in state.notable
+        if one.name not in NODE_RESOURCES or any(0 < bound < INFINITE for bound in (one.quota, one.limit))
+    ]
+    return shown or [one for one in state.resources if one.name == GPU]
+
+
+def _scale(some: Sequence[QueueAmounts], snapshot: Snapshot) -> int:
+    """Return the largest amount to draw. A limit far above the cluster would shrink every bar."""
+    total = INFINITE - 1 if snapshot.is_partial else snapshot.cluster.charges.total().get(some[0].name, 0)
+    amounts = (each for one in some for each in (one.allocated, one.fair_share, one.quota) if each < INFINITE)
+    return max((*amounts, *(one.limit for one in some if one.limit <= total)))
+
+
+def _line(snapshot: Snapshot, request: PageRequest, waiting: Sequence[JobSummary]) -> Paged[JobLine]:
+    """Return the fronts of all queues first. Of a line that is partly hidden, only groups know their place."""
+    places = bounded_places(snapshot).places if waiting else {}
+    placed = ((places.get(one.key, LinePlace()), one) for one in waiting)
+    order = sorted(placed, key=lambda one: (one[0].position or INFINITE, one[1].queue, one[1].since, one[1].key))
+    paged = request.paged(order, LINE_ROWS)
+    rows = [
+        _job_line(snapshot, job)._replace(place=place, wait=age_text(snapshot.now, place.expected_start))
+        for place, job in paged.rows
+    ]
+    return paged.of(rows)
+
+
+def _job_line(snapshot: Snapshot, job: JobSummary) -> JobLine:
+    charges, pods = snapshot.cluster.charges, snapshot.kept(JobSummaries).pods_of(job.key)
+    amounts = Counter(charges.held_by(pods)) + Counter(charges.demand(pods))
+    devices = (f"{figure(name, amount)} {name}" for name, amount in amounts.items() if name not in NODE_RESOURCES)
+    return JobLine(job, age_text(job.since, snapshot.now), ", ".join(sorted(devices)))

@@ -1,0 +1,112 @@
+"""Finds objects of every kind that has a page, by name."""
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple, TypeVar
+
+from dra_cli.reports.device_census import DeviceEntry
+from dra_cli.reports.device_report import device_report
+from dra_cli.reports.job_summaries import JobSummary, job_summaries
+from dra_cli.reports.nodeclaim_progress import phase_of
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.ui.page_contract import ROWS, Paged, PageRequest, Rendering
+from dra_cli.ui.queue_pages import job_text
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.queues import Queue
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod
+
+T = TypeVar("T")
+FIRST_ROWS = 8
+MOST_WORDS = 8
+MOST_SORTED = 10_000
+
+
+class SearchHit(NamedTuple):
+    """An object. `path` has the values of its route."""
+
+    path: tuple[str, ...]
+    name: str
+    where: str = ""
+    detail: str = ""
+
+
+class SearchSection(NamedTuple):
+    """What is found of one kind, which is named by its route."""
+
+    route: str
+    title: str
+    hits: Paged[SearchHit]
+
+
+def search_page(snapshot: Snapshot, request: PageRequest) -> Rendering:
+    """Return the first few objects of each kind that have all words in their names, or with `kind` all of that one."""
+    words, only = list(dict.fromkeys(request.search.casefold().split()))[:MOST_WORDS], request.query.get("kind", "")
+    results: list[SearchSection] = []
+
+    def look(
+        route: str, title: str, every: Iterable[T], text: Callable[[T], str], hit: Callable[[T], SearchHit]
+    ) -> None:
+        if not words or only not in {"", route}:
+            return
+        # By number: a pair for each of 100,000 matches would set off the garbage collector.
+        objects = list(every)
+        texts, found = list(map(text, objects)), list(range(len(objects)))
+        for word in words:
+            found = [number for number in found if word in texts[number]]
+        if len(found) <= MOST_SORTED:
+            found.sort(key=texts.__getitem__)
+        # The shortest name is the nearest to what was typed.
+        found.sort(key=list(map(len, texts)).__getitem__)
+        paged = request.paged(found, ROWS if only else FIRST_ROWS)
+        if found:
+            hits = [hit(objects[number]) for number in paged.rows]
+            results.append(SearchSection(route, title, paged.of(hits)))
+
+    cluster = snapshot.cluster
+    pods, claims = snapshot.by_key(Pod), snapshot.by_key(ResourceClaim)
+    look("queue", "Queues", snapshot.by_key(Queue), _name, lambda key: SearchHit((key.name,), key.name))
+    look("job", "Jobs", job_summaries(snapshot).by_key.values(), job_text, _job)
+    look("pod", "Pods", pods, _whole_name, lambda key: _pod(pods[key]))
+    look("node", "Nodes", snapshot.by_key(Node), _name, lambda key: SearchHit((key.name,), key.name))
+    devices = (one for node in device_report(snapshot).nodes.values() for one in node.entries if one.device)
+    look("device", "Devices", devices, _device_text, _device)
+    look("claim", "ResourceClaims", claims, _whole_name, lambda key: _claim(claims[key]))
+    look("nodeclaim", "NodeClaims", cluster.inventory.claims.values(), lambda one: one.name.casefold(), _nodeclaim)
+    return Rendering("search.html", {"results": results, "only": only})
+
+
+def _name(key: ObjectKey) -> str:
+    return key.name.casefold()
+
+
+def _whole_name(key: ObjectKey) -> str:
+    return "/".join(key).casefold()
+
+
+def _device_text(one: DeviceEntry) -> str:
+    return f"{one.driver}/{one.pool}/{one.device} {one.node} {one.model}".casefold()
+
+
+def _job(job: JobSummary) -> SearchHit:
+    return SearchHit(job.key, job.name, job.key.namespace, f"{job.kind}, {job.phase}")
+
+
+def _pod(pod: Pod) -> SearchHit:
+    state = "finished" if pod.is_finished else f"on {pod.spec.node_name}" if pod.spec.node_name else "pending"
+    return SearchHit(pod.key, pod.key.name, pod.key.namespace, state)
+
+
+def _device(one: DeviceEntry) -> SearchHit:
+    detail = f"{one.model or one.driver}, {one.state}"
+    return SearchHit((one.driver, one.pool, one.device), one.device, one.node or one.pool, detail)
+
+
+def _claim(claim: ResourceClaim) -> SearchHit:
+    return SearchHit(
+        claim.key, claim.key.name, claim.key.namespace, "allocated" if claim.status.allocation else "pending"
+    )
+
+
+def _nodeclaim(claim: NodeClaim) -> SearchHit:
+    return SearchHit((claim.name,), claim.name, claim.status.node_name, phase_of(claim))

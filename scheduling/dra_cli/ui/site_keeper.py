@@ -1,0 +1,133 @@
+"""The one thread that touches the snapshot, since even reading a `Cluster` changes it."""
+
+import gc
+import itertools
+import queue
+import sys
+import threading
+import traceback
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future
+from enum import IntEnum
+from functools import partial
+from http import HTTPStatus
+from typing import TypeVar
+
+from dra_cli.reports.nodeclaim_progress import time_now
+from dra_cli.sources.live_cluster import Change
+from dra_cli.ui.page_contract import PageError, PageRequest
+from dra_cli.ui.routes import ROUTES
+from dra_cli.ui.web_site import HtmlPage, PageNotice, WebSite
+from dra_scheduling.model.pods import Pod
+
+T = TypeVar("T")
+
+
+class WorkRank(IntEnum):
+    """What the thread does first."""
+
+    ASKED = 0
+    """Changes, and pages that somebody waits for."""
+    REFRESH = 1
+
+
+class SiteKeeper:
+    """Applies changes to a site and builds its pages, one at a time. Any thread may call it.
+
+    `changed` is called after each change; `is_ready` says whether there is anything to show.
+    """
+
+    def __init__(self, site: WebSite) -> None:
+        self.site = site
+        self.is_ready = False
+        self.changed: Callable[[], None] = lambda: None
+        self._work: queue.PriorityQueue[tuple[WorkRank, int, Callable[[], None]]] = queue.PriorityQueue()
+        self._numbers = itertools.count()
+        self._lock = threading.Lock()
+        self._last_bug = ""
+        threading.Thread(target=self._run, daemon=True).start()
+
+    def page(self, request: PageRequest, rank: WorkRank) -> "Future[HtmlPage | Callable[[], HtmlPage]]":
+        """Return the page to come, or the rest of the work for it."""
+        return self._submit(partial(self._begin, request), rank)
+
+    def finish(self, request: PageRequest, rest: Callable[[], HtmlPage]) -> "Future[HtmlPage]":
+        """Return the page to come, from work that runs beside all other pages."""
+        future: Future[HtmlPage] = Future()
+        work = partial(self._guarded, request, rest)
+        threading.Thread(target=_settle, args=(future, work), daemon=True).start()
+        return future
+
+    def apply(self, changes: Sequence[Change]) -> None:
+        """Return once the snapshot has these changes; after the first ones, once the main pages are quick."""
+        self._submit(partial(self._apply, changes), WorkRank.ASKED).result()
+
+    def tell(self, notices: Callable[[], Sequence[PageNotice]]) -> None:
+        """Put these notices above every page."""
+        with self._lock:
+            if (found := notices()) == self.site.notices:
+                return
+            self.site.notices = found
+            self.site.version += 1
+        self.changed()
+
+    def report(self, error: Exception) -> None:
+        """Print a bug, unless it is the last one again, as with a page that is refreshed."""
+        text = "".join(traceback.format_exception(error))
+        if text != self._last_bug:
+            self._last_bug = text
+            sys.stderr.writelines(text.splitlines(keepends=True))
+
+    def _submit(self, work: Callable[[], T], rank: WorkRank) -> "Future[T]":
+        future: Future[T] = Future()
+        self._work.put((rank, next(self._numbers), partial(_settle, future, work)))
+        return future
+
+    def _run(self) -> None:
+        while True:
+            self._work.get()[2]()
+
+    def _begin(self, request: PageRequest) -> HtmlPage | Callable[[], HtmlPage]:
+        if self.site.is_live:
+            self.site.snapshot.now = self.site.snapshot.arguments.now or time_now()
+        return self._guarded(request, partial(self.site.begin, request))
+
+    def _guarded(self, request: PageRequest, work: Callable[[], T]) -> T | HtmlPage:
+        try:
+            return work()
+        except Exception as error:  # noqa: BLE001  one broken page must not end the others
+            self.report(error)
+            message = "This is a bug in dra. The terminal that runs dra ui has the details."
+            failure = PageError("This page could not be built", message, HTTPStatus.INTERNAL_SERVER_ERROR)
+            return self.site.render(request, failure.rendering)
+
+    def _apply(self, changes: Sequence[Change]) -> None:
+        for change in changes:
+            try:
+                self.site.snapshot.change(*change)
+            except Exception as error:  # noqa: BLE001  one object must not end the view
+                self.report(error)
+        if not self.is_ready:
+            for request in self._first_pages():
+                self._begin(request)
+            # Most of a cluster stays as it is, and to search it for garbage would stall a page for seconds.
+            gc.freeze()
+            self.is_ready = True
+        with self._lock:
+            self.site.version += 1
+        self.changed()
+
+    def _first_pages(self) -> Iterator[PageRequest]:
+        """Yield the pages whose indexes take long at first use, and follow the changes from then on."""
+        yield from (PageRequest(name) for name, route in ROUTES.items() if "{" not in route.path)
+        waiting = (key for key, pod in self.site.snapshot.by_key(Pod).items() if not pod.spec.node_name)
+        if (key := next(waiting, None)) is not None:
+            yield PageRequest("pod", key._asdict())
+
+
+def _settle(future: "Future[T]", work: Callable[[], T]) -> None:
+    if future.set_running_or_notify_cancel():
+        try:
+            future.set_result(work())
+        except Exception as error:  # noqa: BLE001  raised again by whoever waits
+            future.set_exception(error)

@@ -1,0 +1,107 @@
+"""What every page says about its source: that it is lost, or hidden or missing in part."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from http import HTTPStatus
+
+from dra_cli.manifests.shipped_files import crd_files
+from dra_cli.sources.lasting_watches import EnduringCluster
+from dra_cli.sources.live_cluster import ListRefusedError
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.output import counted
+from dra_cli.terminal.problems import InputProblem, UnusableInputError
+from dra_cli.ui.web_site import PageNotice
+from dra_scheduling.model.kinds import KIND_OF, ApiKind
+from dra_scheduling.model.pods import Pod
+
+MOST_DETAILS = 20
+
+
+def cluster_notices(live: EnduringCluster, *, is_loaded: bool) -> list[PageNotice]:
+    """Return the notices for the state of the watches."""
+    notices = list(_troubles(dict(live.troubles), is_loaded=is_loaded))
+    if is_loaded:
+        notices += [*_hidden(live), *_absent(list(live.absent)), *_passed_over(list(live.unreadable.values()))]
+    return notices
+
+
+def file_notices(snapshot: Snapshot) -> list[PageNotice]:
+    """Return the notices for files. They say only where problems are: a message may quote an environment value."""
+    places = [one._replace(message="") for one in snapshot.problems]
+    return [*_passed_over(places, " The terminal says what is wrong."), *_of_other_schedulers(snapshot)]
+
+
+def _of_other_schedulers(snapshot: Snapshot) -> Iterator[PageNotice]:
+    names = {pod.spec.scheduler_name for pod in snapshot.by_key(Pod).values()}
+    if names and names.isdisjoint(snapshot.arguments.scheduler_names):
+        text = f"To see them as its jobs, start dra ui with --scheduler-name {','.join(sorted(names)[:MOST_DETAILS])}"
+        yield PageNotice("foreign", "info", "No pod of these files names this scheduler.", text)
+
+
+def _passed_over(problems: Sequence[InputProblem], hint: str = "") -> list[PageNotice]:
+    if not problems:
+        return []
+    text = f"The pages leave out what cannot be read: {counted(len(problems), 'problem')}.{hint}"
+    return [PageNotice("unreadable", "warning", "Some objects are passed over.", text, _some(map(str, problems)))]
+
+
+def _troubles(troubles: dict[ApiKind | None, UnusableInputError], *, is_loaded: bool) -> Iterator[PageNotice]:
+    state = "The pages show the last known state" if is_loaded else "There is nothing to show yet"
+    logins = [error for error in troubles.values() if _is_of_login(error)]
+    silences = [error for error in troubles.values() if not isinstance(error, ListRefusedError)]
+    if logins:
+        text = f"Log in again, as you would for kubectl; dra ui then goes on by itself. {state}."
+        yield PageNotice("login", "error", "Your login has expired or was refused.", text, _said(logins[:1]))
+    elif silences:
+        title = "The connection to the cluster is lost." if is_loaded else "There is no connection to the cluster."
+        yield PageNotice("cluster", "error", title, f"{state}, and dra ui keeps trying.", _said(silences[:1]))
+    elif troubles:
+        text = f"{state}, and dra ui keeps trying."
+        if any(isinstance(one, ListRefusedError) and one.status == HTTPStatus.NOT_FOUND for one in troubles.values()):
+            text += " dra doctor says what the cluster lacks."
+        yield PageNotice("refused", "error", "The cluster refuses a list or a watch.", text, _said(troubles.values()))
+
+
+def _is_of_login(error: UnusableInputError) -> bool:
+    if isinstance(error, ListRefusedError):
+        return error.status == HTTPStatus.UNAUTHORIZED
+    return error.problems[0].object == "kubeconfig"
+
+
+def _hidden(live: EnduringCluster) -> Iterator[PageNotice]:
+    unseen, narrowed = list(live.unseen), list(live.narrowed)
+    details = [f"You may not list: {_plurals(unseen)}."] if unseen else []
+    details += [f"Only in namespace {live.namespace}: {_plurals(narrowed)}."] if narrowed else []
+    if KIND_OF[Pod] in unseen:
+        title = f"You may not list the pods of namespace {live.namespace}, nor those of all namespaces."
+        yield PageNotice("hidden", "warning", title, "To see your own namespace: dra ui -n NAMESPACE.", details)
+    elif KIND_OF[Pod] in narrowed:
+        text = (
+            "Other namespaces, and whatever else you may not list, are hidden. "
+            "Why a job waits is what the scheduler wrote on it."
+        )
+        yield PageNotice("hidden", "info", f"You see namespace {live.namespace} only.", text, details)
+    elif details:
+        text = "Your rights do not reach every kind that the scheduler reads, so figures may be incomplete."
+        yield PageNotice("hidden", "info", "Some objects are hidden.", text, details)
+
+
+def _absent(absent: Sequence[ApiKind]) -> Iterator[PageNotice]:
+    # The other optional kinds are behind feature gates of Kubernetes, and most clusters lack them.
+    shipped = {path.stem for path in crd_files()}
+    if ours := [kind for kind in absent if f"{kind.group}_{kind.plural}" in shipped]:
+        text = f"The cluster does not define {_plurals(ours)}, so the pages show none. dra install prints the CRDs."
+        yield PageNotice("crds", "warning", "CRDs are missing.", text)
+
+
+def _plurals(kinds: Iterable[ApiKind]) -> str:
+    return ", ".join(sorted(kind.plural + kind.qualifier for kind in kinds))
+
+
+def _said(errors: Iterable[UnusableInputError]) -> list[str]:
+    return _some(f"{one.object or one.file}: {one.message}" for error in errors for one in error.problems)
+
+
+def _some(lines: Iterable[str]) -> list[str]:
+    ordered = sorted(lines)
+    more = len(ordered) - MOST_DETAILS
+    return [*ordered[:MOST_DETAILS], *([f"and {more} more"] if more > 0 else [])]

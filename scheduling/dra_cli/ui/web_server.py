@@ -1,0 +1,161 @@
+"""The view over HTTP: pages, static files, and a WebSocket for each open page that brings it up to date."""
+
+import asyncio
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from http import HTTPStatus
+from pathlib import Path
+
+from aiohttp import WSCloseCode, WSMsgType, web
+from aiohttp.http_exceptions import HttpProcessingError
+
+from dra_cli.ui.page_contract import PageError, PageRequest
+from dra_cli.ui.page_urls import request_for
+from dra_cli.ui.request_guard import SAFETY_HEADERS, RequestGuard
+from dra_cli.ui.routes import ROUTES
+from dra_cli.ui.site_keeper import SiteKeeper, WorkRank
+from dra_cli.ui.web_site import HtmlPage
+
+MOST_FORM_BYTES = 4 << 20
+"""A form writes up to three bytes for one, so the page's own limit comes first."""
+PATIENCE_SECONDS = 3.0
+"""So long a request waits for the first list, before a page says that it is being read."""
+CLOCK_SECONDS = 10.0
+"""So often a page is built though nothing has changed, for its ages."""
+SHORTEST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 0.3, 1.0
+STATIC_TYPES = {".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
+
+
+class WebServer:
+    """Answers the requests that the guard lets pass. It is made, and lives, in the event loop."""
+
+    def __init__(self, keeper: SiteKeeper, guard: RequestGuard) -> None:
+        self._keeper = keeper
+        self._site = keeper.site
+        self._guard = guard
+        self._change = asyncio.Event()
+        self._sockets: set[web.WebSocketResponse] = set()
+        files = Path(__file__).with_name("static").iterdir()
+        self._static = {f"static/{path.name}": path for path in files if path.suffix in STATIC_TYPES}
+        loop = asyncio.get_running_loop()
+
+        def changed() -> None:
+            with suppress(RuntimeError):  # The loop has ended.
+                loop.call_soon_threadsafe(self._wake)
+
+        keeper.changed = changed
+
+    async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        """Return the answer to any request."""
+        if refusal := self._guard.refusal(request.raw_path.partition("?")[0], request.headers):
+            return _response(HTTPStatus.FORBIDDEN, f"{refusal}\n", "text/plain")
+        target = request.raw_path[len(self._guard.root) - 1 :].removeprefix("/")
+        asked = request_for(target)
+        if request.method == "POST" and asked.route and ROUTES[asked.route].takes_form:
+            return await self._posted(request.clone(client_max_size=MOST_FORM_BYTES), target)
+        if request.method not in {"GET", "HEAD"}:
+            response = _response(HTTPStatus.METHOD_NOT_ALLOWED, "dra ui changes nothing.\n", "text/plain")
+            response.headers["Allow"] = "GET, HEAD"
+            return response
+        if (path := self._static.get(target)) is not None:
+            response = _response(HTTPStatus.OK, path.read_text(encoding="utf-8"), STATIC_TYPES[path.suffix])
+            response.headers["Cache-Control"] = "private, max-age=86400"
+            return response
+        socket = web.WebSocketResponse(timeout=1.0, heartbeat=30.0, compress=False, max_msg_size=1024)
+        if socket.can_prepare(request):
+            return await self._keep_live(socket, request, asked)
+        return await self._answer(asked)
+
+    async def close(self) -> None:
+        """Tell the open pages that the view has ended."""
+        await asyncio.gather(*(socket.close(code=WSCloseCode.GOING_AWAY) for socket in self._sockets))
+
+    async def _posted(self, request: web.BaseRequest, target: str) -> web.Response:
+        try:
+            fields = await request.post()
+        except web.HTTPRequestEntityTooLarge:
+            message = f"A form may have {MOST_FORM_BYTES >> 20} MiB. For more: dra dump | dra simulate - FILE"
+            problem = PageError("The manifest is too large", message, HTTPStatus.REQUEST_ENTITY_TOO_LARGE)
+        except (ValueError, LookupError, HttpProcessingError):
+            problem = PageError("The form cannot be read", "Expected text in UTF-8.", HTTPStatus.BAD_REQUEST)
+        else:
+            return await self._answer(request_for(target, {name: _text(value) for name, value in fields.items()}))
+        return _html(self._site.render(request_for(target, {}), problem.rendering))
+
+    async def _answer(self, asked: PageRequest) -> web.Response:
+        await self._until(lambda: self._keeper.is_ready or self._has_failed(), PATIENCE_SECONDS)
+        if self._keeper.is_ready:
+            return _html(await self._page(asked, WorkRank.ASKED))
+        title = "Waiting for the cluster" if self._has_failed() else "Reading the cluster"
+        waiting = PageError(title, "This page appears as soon as the objects are read.", HTTPStatus.OK)
+        # Like the answer to a form, this one is not kept live.
+        response = _html(self._site.render(PageRequest(asked.route, asked.path, asked.query, {}), waiting.rendering))
+        response.headers["Refresh"] = "2"
+        return response
+
+    def _has_failed(self) -> bool:
+        return any(notice.level == "error" for notice in self._site.notices)
+
+    async def _page(self, asked: PageRequest, rank: WorkRank) -> HtmlPage:
+        page = await asyncio.wrap_future(self._keeper.page(asked, rank))
+        return page if isinstance(page, HtmlPage) else await asyncio.wrap_future(self._keeper.finish(asked, page))
+
+    async def _keep_live(
+        self, socket: web.WebSocketResponse, request: web.BaseRequest, asked: PageRequest
+    ) -> web.WebSocketResponse:
+        """Send the page anew each time that the browser names the version that it shows, and there is another."""
+        await socket.prepare(request)
+        self._sockets.add(socket)
+        wishes: asyncio.Queue[str] = asyncio.Queue(1)
+        sender = asyncio.create_task(self._send_pages(socket, asked, wishes))
+        try:
+            async for message in socket:
+                if message.type is WSMsgType.TEXT and wishes.empty():
+                    wishes.put_nowait(message.data)
+        finally:
+            sender.cancel()
+            self._sockets.discard(socket)
+        return socket
+
+    async def _send_pages(self, socket: web.WebSocketResponse, asked: PageRequest, wishes: asyncio.Queue[str]) -> None:
+        with suppress(ConnectionError):
+            while True:
+                shown = await wishes.get()
+                await self._until(lambda: self._keeper.is_ready, None)
+                await self._until(lambda shown=shown: str(self._site.version) != shown, CLOCK_SECONDS)  # type: ignore[misc]
+                began = time.monotonic()
+                await socket.send_str(_sendable((await self._page(asked, WorkRank.REFRESH)).html))
+                # In a busy cluster, changes gather meanwhile, and open pages do not take a whole core.
+                await asyncio.sleep(min(max(time.monotonic() - began, SHORTEST_PAUSE_SECONDS), LONGEST_PAUSE_SECONDS))
+
+    async def _until(self, is_so: Callable[[], bool], seconds: float | None) -> None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(seconds):
+                while not is_so():
+                    await self._change.wait()
+
+    def _wake(self) -> None:
+        self._change.set()
+        self._change = asyncio.Event()
+
+
+def _text(value: str | bytes | bytearray | web.FileField) -> str:
+    if isinstance(value, web.FileField):
+        with value.file as file:
+            return file.read().decode(errors="replace")
+    return value if isinstance(value, str) else value.decode(errors="replace")
+
+
+def _sendable(text: str) -> str:
+    """Return the text without the halves of characters that JSON can hold and UTF-8 cannot."""
+    return text.encode(errors="backslashreplace").decode()
+
+
+def _html(page: HtmlPage) -> web.Response:
+    return _response(page.status, page.html, "text/html")
+
+
+def _response(status: int, text: str, content_type: str) -> web.Response:
+    headers = {**SAFETY_HEADERS, "Cache-Control": "no-store", "Server": "dra"}
+    return web.Response(status=status, text=_sendable(text), content_type=content_type, headers=headers)

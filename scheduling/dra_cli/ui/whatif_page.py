@@ -1,0 +1,88 @@
+"""The page on which a manifest is pasted and tried on a copy of the cluster."""
+
+import argparse
+import re
+from collections.abc import Iterator
+
+from dra_cli.simulation.whatif.sample_manifests import SAMPLES, sample_text
+from dra_cli.simulation.whatif.whatif_runner import WhatIfRunner, budget_for
+from dra_cli.simulation.whatif.whatif_values import PASTED, PodProspect, WhatIfAnswer, WhatIfQuestion
+from dra_cli.sources.snapshots import Snapshot
+from dra_cli.terminal.label_selectors import DNS_LABEL
+from dra_cli.terminal.output import counted
+from dra_cli.terminal.problems import InputProblem
+from dra_cli.ui.page_contract import Later, PageRequest, Rendering
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.pods import Node
+
+MOST_BYTES = 256 * 2**10
+MOST_ROWS = 100
+PROSPECTS = {
+    PodProspect.STARTS: ("Starts", "good", "would start now"),
+    PodProspect.EVICTS: ("After pods leave", "warn", "would start once other pods have left"),
+    PodProspect.NEW_NODE: ("New node", "info", "would start on a new node"),
+    PodProspect.WAITS: ("Waits", "bad", "would wait"),
+    PodProspect.UNSEEN: ("Not scheduled", "plain", "would not be placed by this scheduler"),
+}
+"""The badge of each prospect, its tone, and its words in the verdict."""
+_RUNNER = WhatIfRunner()
+
+
+def whatif_page(snapshot: Snapshot, request: PageRequest) -> Rendering | Later:
+    """Return the form, and after a POST the answer above it."""
+    form, objects = request.form, snapshot.objects
+    sample = SAMPLES.get(request.query.get("sample", ""))
+    text = sample_text(sample, snapshot, request.queue) if sample else ""
+    text = text if form is None else form.get("manifest", "")
+    namespace = (form or {}).get("namespace", "").strip() or request.namespace or snapshot.namespace
+    seconds = snapshot.arguments.what_if_seconds or budget_for(len(objects))
+    values = {
+        "text": text,
+        "target": namespace,
+        "seconds": seconds,
+        "samples": SAMPLES,
+        "prospects": PROSPECTS,
+        "most_rows": MOST_ROWS,
+        "unseen": sorted(KIND_OF[kind].plural for kind in snapshot.unseen if kind in KIND_OF),
+    }
+    nodes = frozenset(key.name for key in snapshot.by_key(Node)) if form is not None else frozenset()
+
+    def shown(answer: WhatIfAnswer | None) -> Rendering:
+        verdict = _verdict(answer) if answer else None
+        return Rendering("whatif.html", {**values, "answer": answer, "verdict": verdict, "nodes": nodes})
+
+    if form is None or snapshot.is_partial:
+        return shown(None)
+    if problems := tuple(_form_problems(text, namespace)):
+        return shown(WhatIfAnswer(problems=problems))
+    flags = argparse.Namespace(**{name: one for name, one in vars(snapshot.arguments).items() if not callable(one)})
+    question = WhatIfQuestion(
+        text=text, namespace=namespace, now=snapshot.now, arguments=flags, plays_line="line" in form
+    )
+    return Later(lambda: shown(_RUNNER.answer(question, objects, seconds)))
+
+
+def _form_problems(text: str, namespace: str) -> Iterator[InputProblem]:
+    if not re.fullmatch(rf"(?=.{{1,63}}\Z){DNS_LABEL}", namespace):
+        yield InputProblem(PASTED, "namespace", "-", "expected at most 63 small letters, digits and dashes")
+    if not text.strip():
+        yield InputProblem(PASTED, "input", "-", "expected at least one object, as YAML or JSON; or choose a sample")
+    if (size := len(text.encode(errors="replace"))) > MOST_BYTES:
+        got = f"got {-(-size // 2**10):,} KiB; dra dump | dra simulate - FILE reads larger ones"
+        yield InputProblem(PASTED, "input", "-", f"too large: expected at most {MOST_BYTES // 2**10} KiB, {got}")
+
+
+def _verdict(answer: WhatIfAnswer) -> tuple[str, str]:
+    """Return the answer in a few sentences, and the tone of its worst part."""
+    total, found = answer.count(), [one for one in PodProspect if answer.count(one)]
+    everyone = "The pod" if total == 1 else "Both pods" if total == 2 else f"All {total:,} pods"  # noqa: PLR2004  English
+    parts = [
+        f"{everyone if len(found) == 1 else f'{answer.count(one):,} of {total:,} pods'} {PROSPECTS[one][2]}."
+        for one in found
+    ] or ["The manifest creates no pods."]
+    if answer.victims:
+        parts.append(f"{counted(len(answer.victims), 'running pod')} would be evicted.")
+    if answer.others:
+        parts.append(f"The outcome changes for {counted(len(answer.others), 'waiting pod')}.")
+    tones = {PROSPECTS[one][1] for one in found}
+    return " ".join(parts), next((tone for tone in ("bad", "warn", "info", "good") if tone in tones), "info")

@@ -1,0 +1,240 @@
+"""Holds a pod against the limits of its queue and all ancestors, and a non-preemptible one against their quotas.
+
+Most pods are settled before any node is asked: their least charge is too much, or their largest one fits. The others
+get a `Headroom`, which the rule QueueLimits holds against the devices that each host finds.
+"""
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.journal import Journal
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.charges.charge_book import ChargeBook
+from dra_scheduling.charges.cluster_charges import ClusterCharges
+from dra_scheduling.charges.demand import ChargeRange, sum_of
+from dra_scheduling.charges.device_measure import DeviceMeasure, alternatives_of
+from dra_scheduling.charges.entries import PodEntry, labelled_queue
+from dra_scheduling.charges.queue_sums import OTHER_SCHEDULERS, ChargeEntry, Figure, Payer, QueueSums, Stage
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.metadata.fractions import SIZE_ALTERNATIVE
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.queues.amounts import INFINITE, Amounts, figure
+
+OVER_LIMIT, OVER_QUOTA, CLAIM_OF_ANOTHER_QUEUE = "OverLimit", "NonPreemptibleOverQuota", "ClaimOfAnotherQueue"
+WOULD_EXCEED = "queue {} would exceed"
+FREES_QUOTA = (
+    ClusterEvent.CHARGES | ClusterEvent.QUEUES | ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CLASSES
+)
+
+
+class Ceiling(NamedTuple):
+    """A limit or quota of one queue, and how much of it is `used` without the pod's own requests and new devices."""
+
+    reason: str
+    queue: str
+    resource: str
+    bound: int
+    used: int
+
+    def is_exceeded_by(self, amounts: Amounts) -> bool:
+        """Whether these amounts are too much. Nothing is never too much, even in a queue that is over its limit."""
+        return amounts.get(self.resource, 0) > max(self.bound - self.used, 0)
+
+    def refusal(self, amounts: Amounts, remark: str = "") -> Refusal:
+        """Return the refusal of amounts that exceed it."""
+        name = self.resource
+        total, bound = figure(name, self.used + amounts.get(name, 0)), figure(name, self.bound)
+        noun = "limit" if self.reason == OVER_LIMIT else "quota for non-preemptible pods"
+        figures = f"{total} > {bound}" if total != bound else f"{figure(name, self.used)} of {bound} in use"
+        message = f"{WOULD_EXCEED.format(self.queue)} its {name} {noun}: {figures}{remark}"
+        return Refusal(reason=self.reason, message=message, wake=FREES_QUOTA)
+
+
+class Headroom(NamedTuple):
+    """The ceilings that a pod may or may not exceed, depending on its devices.
+
+    `paid` are the shared claims that have no devices yet, but that the plan has charged already.
+    """
+
+    ceilings: tuple[Ceiling, ...]
+    measure: DeviceMeasure
+    paid: tuple[ObjectKey, ...] = ()
+
+    def refusal(self, amounts: Amounts) -> Refusal | None:
+        """Return the refusal by the first ceiling that these amounts exceed."""
+        return next((one.refusal(amounts) for one in self.ceilings if one.is_exceeded_by(amounts)), None)
+
+
+class QueueLimits:
+    """The limits in a cluster. While a plan is being made, the pods on its hosts count as if they were placed."""
+
+    def __init__(self, charges: ClusterCharges, journal: Journal) -> None:
+        self._charges, self._sources, self._journal = charges, charges.sources, journal
+        self._planned_sums = QueueSums()
+        self._planned: dict[tuple[type, ObjectKey], ChargeEntry] = {}
+        self._limited: dict[str, bool] = {}
+        self._tree_revision = -1
+
+    def verdict(self, pod: Pod) -> Refusal | Headroom | None:
+        """Return why the pod's queue cannot take it, or what its devices must stay within, or None if it surely fits.
+
+        A pod that has a place is asked as if it were to move: it fits unless its queue is above a ceiling already.
+        """
+        if self._journal.is_open and self._needs_no_charges(pod):
+            # Otherwise the charges of the trial would be derived for this alone, and again after it.
+            return None
+        book = self._charges.book()
+        if book is None or (entry := book.pods.get(pod.key)) is None or entry.own.payer.queue == OTHER_SCHEDULERS:
+            return None
+        if (self._planned and (Pod, pod.key) in self._planned) or is_system_pod(pod):
+            return None
+        refusal = self._sources.tree.refusal(entry.own.payer.queue) or self._foreign_claim(book, entry)
+        return refusal or self._against_ceilings(book, entry)
+
+    def headroom(self, pod: Pod) -> Headroom | None:
+        """Return the `verdict` if it depends on the pod's devices. This is asked for every class of pods."""
+        found = self.verdict(pod) if self._sources.tree and self.has_ceiling(pod) else None
+        return found if isinstance(found, Headroom) else None
+
+    def has_ceiling(self, pod: Pod) -> bool:
+        """Whether a limit, or a quota for non-preemptible pods, may apply to the pod."""
+        job = self._sources.jobs.job_of(pod)
+        return (not job.is_preemptible or self._has_limit(job.queue)) and not is_system_pod(pod)
+
+    def has_room(self, pod: Pod, amounts: Amounts, besides: QueueSums) -> bool:
+        """Whether the pod's queues could be charged these amounts, on top of their charges and of other sums."""
+        book = self._charges.book()
+        entry = None if book is None else book.pods.get(pod.key)
+        for one in self._ceilings(book, entry.own.payer, sorted(amounts)) if book and entry else ():
+            more = besides.get(one.queue, Figure.CHARGED if one.reason == OVER_LIMIT else Figure.NON_PREEMPTIBLE)
+            if one._replace(used=one.used + more.get(one.resource, 0)).is_exceeded_by(amounts):
+                return False
+        return True
+
+    def plan(self, pod: Pod, found: Mapping[ObjectKey, Amounts]) -> None:
+        """Count a pending pod until the open statement ends. Claims that are not in `found` count as expected."""
+        book = self._charges.book()
+        entry = None if book is None else book.pods.get(pod.key)
+        if book is None or entry is None or entry.own.payer.stage is not Stage.PENDING or not self._journal.is_open:
+            return
+        if not self._planned:
+            self._planned_sums.set_paths(self._sources.tree.attached)
+        payer = replace(entry.own.payer, stage=Stage.PLACED)
+        self._set_planned((Pod, pod.key), ChargeEntry(payer, entry.own.demand))
+        for key, claim in self._claims_of(book, entry):
+            if key in found or claim.payer.stage is Stage.PENDING:
+                demand = ChargeRange.exactly(found[key]) if key in found else claim.demand
+                self._set_planned((ResourceClaim, key), ChargeEntry(payer, demand))
+
+    def _needs_no_charges(self, pod: Pod) -> bool:
+        """Whether the pod's queue takes it whatever is charged: there is no ceiling, and no queue owns its claims."""
+        sources, claims = self._sources, self._sources.claims
+        if not sources.tree or sources.placements.pods.get(pod.key) is not pod:
+            return False
+        if sources.placements.takes_room(pod.metadata.uid) or self.has_ceiling(pod):
+            return False
+        return sources.tree.refusal(sources.jobs.job_of(pod).queue) is None and not any(
+            claims.held_allocation(key) or labelled_queue(claims.get(key)) for key in claim_keys(pod).values()
+        )
+
+    def _set_planned(self, key: tuple[type, ObjectKey], entry: ChargeEntry | None) -> None:
+        before = self._planned.pop(key, None)
+        self._journal.note(partial(self._set_planned, key, before))
+        self._planned_sums.replace(before, entry)
+        if entry is not None:
+            self._planned[key] = entry
+
+    def _claims_of(self, book: ChargeBook, pod: PodEntry) -> Iterator[tuple[ObjectKey, ChargeEntry]]:
+        for key in pod.claims:
+            if (claim := book.claims.get(key)) and claim.own.demand.most:
+                yield key, self._planned.get((ResourceClaim, key), claim.own)
+
+    def _foreign_claim(self, book: ChargeBook, pod: PodEntry) -> Refusal | None:
+        own = pod.own.payer.queue
+        for key, claim in self._claims_of(book, pod):
+            if claim.payer.queue in {own, OTHER_SCHEDULERS}:
+                continue
+            if claim.payer.stage is not Stage.PENDING or labelled_queue(self._sources.claims.get(key)):
+                message = f"ResourceClaim {key} is charged to queue {claim.payer.queue}, but the pod is in queue {own}"
+                return Refusal(
+                    reason=CLAIM_OF_ANOTHER_QUEUE, message=message, wake=ClusterEvent.CHARGES | ClusterEvent.CLAIMS
+                )
+        return None
+
+    def _against_ceilings(self, book: ChargeBook, pod: PodEntry) -> Refusal | Headroom | None:
+        payer = pod.own.payer
+        if payer.is_preemptible and not self._has_limit(payer.queue):
+            return None
+        claims = dict(self._claims_of(book, pod))
+        names = sorted({name for one in (pod.own, *claims.values()) for name in one.demand.most})
+        undecided = []
+        for ceiling in self._ceilings(book, payer, names):
+            if payer.stage is not Stage.PENDING:
+                if ceiling.used > ceiling.bound:
+                    return ceiling.refusal({})
+                continue
+            added = {key: one.demand for key, one in claims.items() if _is_added(one.payer, ceiling)}
+            demand = ChargeRange.of_all([pod.own.demand, *added.values()])
+            if ceiling.is_exceeded_by(demand.least):
+                return self._refusal(book, pod, ceiling, demand.least)
+            if ceiling.is_exceeded_by(demand.most):
+                given = sum_of(one.most for key, one in added.items() if self._has_devices(key))
+                undecided.append(ceiling._replace(used=ceiling.used + given.get(ceiling.resource, 0)))
+        paid = tuple(key for key in claims if (ResourceClaim, key) in self._planned)
+        return Headroom(tuple(undecided), book.reader.measure, paid) if undecided else None
+
+    def _refusal(self, book: ChargeBook, pod: PodEntry, ceiling: Ceiling, least: Amounts) -> Refusal:
+        refusal = ceiling.refusal(least, "".join(self._alternatives(book, pod, ceiling.resource)))
+        if ceiling.resource not in self._planned_sums.get(ceiling.queue, Figure.CHARGED):
+            return refusal
+        message = f"{refusal.message}, counting the pods that wait for new nodes"
+        return Refusal(reason=refusal.reason, message=message, wake=refusal.wake | ClusterEvent.SUPPLY)
+
+    def _has_limit(self, leaf: str) -> bool:
+        tree = self._sources.tree
+        if self._tree_revision != tree.revision:
+            self._limited, self._tree_revision = {}, tree.revision
+        if (found := self._limited.get(leaf)) is None:
+            allowances = (one for queue in tree.path(leaf) for one in tree.terms(queue).allowances.values())
+            found = any(one.limit < INFINITE for one in allowances)
+            # Labels can name any number of queues that do not exist.
+            if leaf in tree.objects:
+                self._limited[leaf] = found
+        return found
+
+    def _has_devices(self, key: ObjectKey) -> bool:
+        return (ResourceClaim, key) in self._planned or self._sources.claims.held_allocation(key) is not None
+
+    def _ceilings(self, book: ChargeBook, payer: Payer, resources: list[str]) -> Iterator[Ceiling]:
+        tree = self._sources.tree
+        for queue in tree.path(payer.queue):
+            terms = tree.terms(queue)
+            for name in resources:
+                quota, limit, _ = terms.allowance(name)
+                if limit < INFINITE:
+                    yield Ceiling(OVER_LIMIT, queue, name, limit, self._used(book, queue, Figure.CHARGED, name))
+                if quota < INFINITE and not payer.is_preemptible:
+                    yield Ceiling(OVER_QUOTA, queue, name, quota, self._used(book, queue, Figure.NON_PREEMPTIBLE, name))
+
+    def _used(self, book: ChargeBook, queue: str, kind: Figure, name: str) -> int:
+        return book.sums.get(queue, kind).get(name, 0) + self._planned_sums.get(queue, kind).get(name, 0)
+
+    def _alternatives(self, book: ChargeBook, pod: PodEntry, resource: str) -> Iterator[str]:
+        """Yield a remark for each prioritized list, with what its alternatives would be charged."""
+        for claim in filter(None, map(self._sources.claims.get, pod.claims)):
+            for request in claim.spec.devices.requests:
+                if request.first_available and not request.first_available[0].name.startswith(SIZE_ALTERNATIVE):
+                    ways = ((name, book.reader.estimator.of_alternative(one)) for name, one in alternatives_of(request))
+                    texts = (f"{name} needs {figure(resource, way.expected.get(resource, 0))}" for name, way in ways)
+                    yield f" ({', '.join(texts)})"
+
+
+def _is_added(claim: Payer, ceiling: Ceiling) -> bool:
+    """Whether a new user of the claim adds it to what the ceiling counts."""
+    is_new = claim.stage is Stage.PENDING or claim.queue == OTHER_SCHEDULERS
+    return is_new or (ceiling.reason == OVER_QUOTA and claim.is_preemptible)

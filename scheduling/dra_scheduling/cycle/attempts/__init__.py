@@ -1,0 +1,1 @@
+"""One attempt for one pending job: a free place, else the promised one, else victims or a new node."""

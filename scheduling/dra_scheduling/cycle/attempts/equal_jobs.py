@@ -1,0 +1,198 @@
+"""Spares waiting jobs the turns that would be in vain.
+
+Refused jobs that are equal wait as one set. A change wakes only the first of a set, and only if it has a chance. Once
+that one has a place or a promise, the next is ready, so a release costs about as many turns as it starts jobs.
+"""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.attempts.prechecks import Chance, StartChances
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.order import JobPositions
+from dra_scheduling.cycle.pending.equivalence import likeness_of, owners_of, told_to
+from dra_scheduling.cycle.pending.queue_state import EntryState, Likeness, QueueEntry, SetSeat
+from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
+from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.model.crds.holds import MOVE, RESERVATION, Hold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Outcome, Unschedulable
+
+COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
+"""What `StartChances` counts. A job that waits for none of this would have more turns in a set than alone."""
+FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
+FEW_JOBS, EAGER_TRIES = 2, 10
+"""While no more jobs wait, each change brings their messages up to date, for so many tries."""
+LONGEST_SILENCE = 1_800.0
+"""The sets take turns at the safety net, but the messages of none get older than this."""
+
+
+class EqualJobs:
+    """Decides which of the jobs in the sets of the queue have a turn."""
+
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue, preemption: Preemption, *, has_plans: bool) -> None:
+        self._cluster, self._queue, self._sets = cluster, queue, queue.sets
+        self._has_plans = has_plans
+        self._chances = StartChances(cluster, preemption)
+        self._to_tell: dict[Likeness, str] = {}
+        """By set, the UID of the pod whose refusal the other jobs are to be told."""
+        self._may_be_outrun = self._has_hold_ended = False
+        cluster.holds.end_watchers.append(self._hold_ended)
+
+    def wake(self, now: float) -> None:
+        """Make the first job of each set ready that the changes since the last call, or the time, may have helped."""
+        self._may_be_outrun = self._has_hold_ended = False
+        change, new_terms = self._sets.take_changes()
+        self._chances.begin(() if new_terms else list(self._sets))
+        if not self._sets:
+            return
+        if change:
+            self._release_beneficiaries()
+        are_few = sum(len(one.jobs) for one in self._sets) <= FEW_JOBS
+        has_holds = change & FREES_ROOM and self._has_holds()
+        for equal in self._sets:
+            terms = equal.terms
+            news = change if are_few and equal.first[0].tries < EAGER_TRIES else new_terms
+            if terms.due <= now or (news and news & terms.wake) or (has_holds and not terms.knows_holds):
+                terms.is_owed_turn, terms.due = True, now + SAFETY_NET
+            if change or terms.is_owed_turn:
+                self._rouse(equal, now)
+
+    def follow_holds(self, now: float) -> None:
+        """Wake the jobs that a hold kept out which the last turn has ended, before later jobs take its room."""
+        if self._has_hold_ended:
+            self._has_hold_ended = False
+            self._chances.outdate()
+            for equal in self._sets:
+                self._rouse(equal, now)
+
+    def passes_over(self, pod: Pod) -> bool:
+        """Let a pod that was taken wait on if earlier jobs have used up its chance; return whether it does."""
+        entry = self._queue.entry(pod) if self._sets else None
+        if entry is None or (equal := self._sets.of(entry)) is None or not self._is_hopeless(equal):
+            return False
+        self._queue.lull(entry)
+        # What this one has lost, the others have mostly lost too.
+        for other in self._sets if self._may_be_outrun else ():
+            first = other.first[0]
+            is_awake = first.state is EntryState.READY or (first.state is EntryState.WAITING and first.is_due)
+            if is_awake and self._is_hopeless(other):
+                self._queue.lull(first)
+        self._may_be_outrun = False
+        return True
+
+    def after_turn(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
+        """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
+        refused = [one for one in found if type(one) is Unschedulable]
+        is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
+        if not is_refused:
+            self._chances.outdate()
+            self._may_be_outrun = True
+            if not self._sets:
+                return
+        entries = list(filter(None, map(self._queue.entry, [one.pod for one in refused] if is_refused else [pod])))
+        seat = self._seat(entries, refused[0]) if is_refused and len(entries) == len(refused) else None
+        before = self._sets.of(entries[0]) if entries else None
+        if seat is not None and before is not None and self._is_seated(entries, seat):
+            self._note_refusal(before, refused[0], now)
+            return
+        for entry in entries:
+            self._queue.unseat(entry)
+        if seat is not None:
+            self._note_refusal(self._sets.join(seat, entries), refused[0], now)
+        if before is not None and before.jobs and (seat is None or seat.likeness != before.likeness):
+            self._queue.rouse(before.first[0], now, at_once=True)
+
+    def retold(self, conditions: Iterable[object]) -> list[Unschedulable]:
+        """Return the refusals of one call as the other jobs of their sets are told them, where that is due."""
+        if not self._to_tell:
+            return []
+        told = {one.pod.metadata.uid: one for one in conditions if isinstance(one, Unschedulable)}
+        due, self._to_tell = self._to_tell.values(), {}
+        return [each for uid in due if uid in told for each in self._told_like(told[uid], told)]
+
+    def _told_like(self, outcome: Unschedulable, told: dict[str, Unschedulable]) -> Iterable[Unschedulable]:
+        entry, job_of = self._queue.entry(outcome.pod), self._cluster.jobs.job_of
+        if entry is None or entry.seat is None or (equal := self._sets.of(entry)) is None:
+            return
+        job, own = job_of(outcome.pod), [one.pod for one in equal.jobs[entry.seat.first]]
+        for uid, entries in equal.jobs.items():
+            if uid not in told:
+                pods = [one.pod for one in entries]
+                said = told_to(outcome, job, own, (job_of(pods[0]), pods)) if job.is_gang else outcome
+                yield from (replace(said, pod=pod) for pod in pods)
+
+    def _seat(self, entries: Sequence[QueueEntry], outcome: Unschedulable) -> SetSeat | None:
+        cluster, pods = self._cluster, [one.pod for one in entries]
+        # A plan for new nodes takes all refused pods at once, and remembers its own answer to each.
+        if (self._has_plans and cluster.inventory.pools) or not outcome.wake & COUNTED:
+            return None
+        if any(self._queue.failures_of(one.uid).count or cluster.placements.promise_of(one.uid) for one in entries):
+            return None
+        seat, equal = entries[0].seat, self._sets.of(entries[0])
+        if seat is not None and equal is not None and len(equal.jobs) == 1 and self._is_seated(entries, seat):
+            # It stands for nobody else. A job that joins has this one's likeness checked at its next turn.
+            return seat
+        job = cluster.jobs.job_of(pods[0])
+        likeness = likeness_of(cluster, job, pods)
+        if likeness is None or not self._sets.has_room_for(likeness):
+            return None
+        positions = JobPositions(cluster, self._queue.arrival_or_zero)
+        turn, first = min((positions.turn(one.pod, one.arrived), one.uid) for one in entries)
+        return SetSeat(likeness, turn, first, owners_of(job, pods))
+
+    def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
+        """Whether these pods, and no others, have the seat."""
+        equal = self._sets.of(entries[0])
+        has_it = equal is not None and all(one.seat == seat for one in entries)
+        return equal is not None and has_it and len(equal.jobs[seat.first]) == len(entries)
+
+    def _note_refusal(self, equal: WaitingSet, outcome: Unschedulable, now: float) -> None:
+        """Start the safety net again. Figures in a message change with each release, so the others are told seldom."""
+        terms, reasons = equal.terms, tuple(sorted({one.reason for one in outcome.reasons}))
+        pause = min(SAFETY_NET * len(self._sets), LONGEST_SILENCE)
+        reserving = tuple(sorted(self._cluster.reservations.terms))
+        is_news = terms.is_owed_turn or (reasons, reserving) != (terms.reasons, terms.reserving)
+        if is_news or now >= terms.told_at + pause / 2 or len(equal.jobs) == 1:
+            terms.told_at, terms.reasons, terms.reserving = now, reasons, reserving
+            terms.knows_holds = self._has_holds()
+            self._to_tell[equal.likeness] = outcome.pod.metadata.uid
+        terms.is_owed_turn, terms.due = False, terms.told_at + pause
+        # A NodePool that appears is to be used.
+        terms.wake = outcome.wake | ClusterEvent.SUPPLY if self._has_plans else outcome.wake
+
+    def _release_beneficiaries(self) -> None:
+        """Let jobs have turns of their own for which something is held since they joined a set."""
+        for hold in self._cluster.holds:
+            for entry in self._sets.of_owner(hold.beneficiary):
+                if entry.seat is not None and (hold.pod is not None or not entry.seat.likeness.is_own):
+                    self._queue.unseat(entry)
+
+    def _rouse(self, equal: WaitingSet, now: float) -> None:
+        first = equal.first
+        if first[0].state is not EntryState.WAITING:
+            return
+        if (chance := self._chance(equal)) is Chance.ROOM:
+            self._queue.rouse(first[0], now, at_once=True)
+        elif chance or equal.terms.is_owed_turn:
+            for entry in first:
+                self._queue.rouse(entry, now, at_once=False)
+
+    def _has_holds(self) -> bool:
+        """Whether room is held that looks free, which a refusal explains. A move is over within a grace period."""
+        return any(hold.kind not in {RESERVATION, MOVE} for hold in self._cluster.holds)
+
+    def _hold_ended(self, _: Hold) -> None:
+        self._has_hold_ended = True
+
+    def _is_hopeless(self, equal: WaitingSet) -> bool:
+        return not equal.terms.is_owed_turn and not self._chance(equal)
+
+    def _chance(self, equal: WaitingSet) -> Chance:
+        try:
+            return self._chances.of(equal)
+        except Exception:  # noqa: BLE001  the turn meets the same defect, and reports it for this job alone
+            return Chance.UNSURE

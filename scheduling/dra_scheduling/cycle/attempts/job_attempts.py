@@ -1,0 +1,420 @@
+"""Gives pending jobs their turns: on the nodes first, then in a plan for new nodes.
+
+The queue holds pods. When a member of a gang has its turn, the other pending members are decided with it.
+"""
+
+from collections.abc import Generator, Iterable, Iterator, Sequence
+from contextlib import AbstractContextManager, closing, nullcontext
+from functools import partial
+from typing import cast
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.deadline import IsLate, never
+from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import NodeHints
+from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
+from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
+from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
+from dra_scheduling.cycle.background.attempt_search import TurnSearch, current_finding, search_in_full, would_overtake
+from dra_scheduling.cycle.background.plan_search import find_plan
+from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError, search_key
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
+from dra_scheduling.cycle.evictions.group_claim_releases import GroupReleases
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.holds.backfill_reservations import Reservations
+from dra_scheduling.cycle.holds.forced_deletions import CooldownHolds
+from dra_scheduling.cycle.holds.hold_messages import held_place_remark, reservation_remark, with_remark
+from dra_scheduling.cycle.holds.lent_holds import NOTHING_LENT, lent_by_trial, lent_to
+from dra_scheduling.cycle.nodes.batch_window import is_for_nodes
+from dra_scheduling.cycle.nodes.nodes_and_victims import NodesAndVictims
+from dra_scheduling.cycle.nodes.provisioner import FindPlan, Provisioner
+from dra_scheduling.cycle.pending.equivalence import kind_of
+from dra_scheduling.cycle.pending.job_order import JobOrder, in_job_order
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
+from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL
+from dra_scheduling.cycle.pending.vanished_slices import VanishedSlices
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.search_results import FoundVictims
+from dra_scheduling.cycle.timers import SearchDeadlines
+from dra_scheduling.gangs.lost_places import has_grown
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import keeper_of, plan_in_steps
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Refused, Unschedulable, Waiting
+from dra_scheduling.victims.actions import find_victims
+from dra_scheduling.victims.preemptor import next_step, refused_among
+from dra_scheduling.victims.settings import Prefer
+
+LEAST_STEPS = 25
+"""What a pod costs at least, in search steps."""
+MOST_ROUNDS = 10
+CALL_PART = 0.4
+"""After this part of the patience, a call of `decide` begins no further turn."""
+
+
+class JobTurns:
+    """Decides about the pods that the queue hands out, and puts each back according to its outcome."""
+
+    def __init__(  # noqa: PLR0913 - the parts of the loop
+        self,
+        cluster: Cluster,
+        pods: PendingPods,
+        provisioner: Provisioner | None,
+        forced: CooldownHolds,
+        preemption: Preemption,
+        *,
+        reservations: Reservations,
+        searches: BackgroundSearches,
+        deadlines: SearchDeadlines,
+        reporter: CycleReporter,
+    ) -> None:
+        self.cluster = cluster
+        self._pods, self._provisioner, self._forced = pods, provisioner, forced
+        self._deadlines, self._reporter = deadlines, reporter
+        self._reservations, self._searches = reservations, searches
+        self._order = JobOrder(cluster, pods.queue)
+        self._equal = EqualJobs(cluster, pods.queue, preemption, has_plans=provisioner is not None)
+        self.refused: dict[str, Unschedulable] = {}
+        """By pod UID, the refusals since the last change of the cluster."""
+        self._lent = NOTHING_LENT
+        """By pod UID, the held places of the job that has its turn."""
+        self._preemption, self._promises = preemption, preemption.promises
+        self._releases = GroupReleases(cluster, forced, self._promises)
+        self._both = None if provisioner is None else NodesAndVictims(cluster, provisioner, preemption, reporter)
+
+    def planned(
+        self, provisioner: Provisioner, vanished: VanishedSlices, now: float
+    ) -> Generator[int, None, Decisions]:
+        """Yield the steps of a plan for the pods that were gathered, each tried on the nodes once more."""
+        found: dict[str, Outcome] = {}
+        searches, find = self._searches, cast("FindPlan", plan_in_steps)
+        if searches.has_plan:
+            # They have had no turn since their plan began.
+            for one in provisioner.take_these(searches.by_key[PLAN].uids):
+                found |= {
+                    pod.metadata.uid: replace(one, pod=pod)
+                    for pod in self._pods.queue.take_waiting((one.pod.metadata.uid,))
+                }
+        else:
+            yield from self._last_turns(provisioner, found, now)
+        if searches.patience is not None:
+            find = partial(find_plan, searches, self._deadlines.start(searches.patience))
+        if self._both is not None:
+            self._both.postpone(now)
+        outcomes = found.values()
+        left = [one for one in outcomes if isinstance(one, Refused) and is_for_nodes(self.cluster, one)]
+        kept = {one.pod.metadata.uid for one in left}
+        others = self._considered([one for one in outcomes if one.pod.metadata.uid not in kept], now)
+        try:
+            with self._reporter.timed(Phase.PLAN), lent_by_trial(self.cluster, [one.pod for one in left]):
+                expected = ExpectedDevices(vanished.awaited, self._forced.sources)
+                plans = yield from provisioner.plan(left, expected, now, find)
+        except TooLongError:
+            provisioner.gather_again(left, now)
+            for one in left:
+                self._pods.settle(one, now)
+            return self._completed(decided(*others))
+        missed = searches.by_key[PLAN].missed if searches.is_planning else ClusterEvent.NOTHING
+        searches.end(PLAN)
+        for condition in (*plans.conditions, *(one for order in plans.node_claims for one in order.nominated)):
+            self._settle(condition, now)
+            if isinstance(condition, Refused) and self._preemption.may_help(condition):
+                self._promises.retries[condition.pod.metadata.uid] = now
+        provisioner.outdate(missed)
+        self._pods.queue.wake(missed, now)
+        if any(provisioner.planned.only_node(one.pod) for one in plans.conditions):
+            self._pods.queue.wake(ClusterEvent.DOMAINS, now)
+        of_nodes = decided(*others)
+        conditions = (*of_nodes.conditions, *plans.conditions)
+        return self._completed(replace(plans, bind_groups=of_nodes.bind_groups, conditions=conditions))
+
+    def _last_turns(self, provisioner: Provisioner, found: dict[str, Outcome], now: float) -> Iterator[int]:
+        """Yield the steps of trying the pods of a plan on the nodes. Once that takes long, their last refusals hold."""
+        patience = self._searches.patience
+        known = {} if patience is None else provisioner.gathered
+        is_long = never if patience is None else self._deadlines.start(patience)
+        for pod in in_job_order(self.cluster, self._pods.queue.take_waiting(provisioner.take(now)), found):
+            uid = pod.metadata.uid
+            if uid in self.refused:
+                found.setdefault(uid, self.refused[uid])
+            elif uid not in found and not (uid in known and is_long()):
+                yield self._take_turn(pod, found, now, may_put_off=uid not in known)
+            if uid not in found and uid in known and self._pods.queue.state_of(uid) is EntryState.TAKEN:
+                found[uid] = replace(known[uid], pod=pod)
+
+    def allocate_ready(self, now: float, limit: int, steps: int) -> Decisions:
+        """Return what becomes of up to `limit` ready pods and of their gangs, as far as the steps suffice."""
+        due = self._pods.queue.next_time()
+        if due is None or due > now:
+            return NO_DECISIONS
+        if self._promises.end_mere_waits(now):
+            self.refused.clear()
+            self._pods.queue.wake(self.cluster.holds.take_freed(), now)
+        self._equal.wake(now)
+        outcomes: dict[str, Outcome] = {}
+        queue, patience, spent = self._pods.queue, self._searches.patience, 0
+        is_over = never if patience is None else self._deadlines.start(patience * CALL_PART)
+        admitted = queue.admit_paced(now)
+        with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
+            for pod in pods:
+                if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
+                    spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
+                    self._equal.follow_holds(now)
+                    admitted += self._count_turn(pod, outcomes.get(pod.metadata.uid), now)
+                if is_over():
+                    queue.pacing.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
+                    break
+                if spent >= steps or self._is_new_blockage(outcomes.get(pod.metadata.uid)):
+                    break
+        queue.pace(one for one in admitted if one.uid not in outcomes)
+        orders = () if self._both is None else self._both.orders(now)
+        for nominated in (one for order in orders for one in order.nominated):
+            outcomes.pop(nominated.pod.metadata.uid, None)
+            self._settle(nominated, now)
+        told = self._considered(outcomes.values(), now)
+        decisions = decided(*told, *self._equal.retold(told))
+        return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
+
+    def _count_turn(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
+        """Let the turn count towards a flood of its tenant; return the paced pods that are ready because of it."""
+        queue = self._pods.queue
+        entry = queue.entry(pod)
+        if entry is None or not queue.pacing.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
+            return []
+        if outcome is None and pod.metadata.uid not in self._searches.by_key:
+            return []
+        kind = kind_of(self.cluster, pod) if isinstance(outcome, Assignment) else None
+        return queue.count_turn(entry.tenant, kind, now)
+
+    def _completed(self, decisions: Decisions) -> Decisions:
+        return self._promises.added_to(self._releases.added_to(decisions))
+
+    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_put_off: bool = True) -> int:
+        """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
+        self._reservations.before_turn(pod, now)
+        self._reporter.allocating(pod)
+        budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
+        try:
+            others = filter(self._pods.queue.may_try, other_members(self.cluster, pod))
+            pods = (pod, *others)
+            if self.cluster.holds:
+                with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
+                    found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
+            else:
+                self._lent = NOTHING_LENT
+                found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
+            self._equal.after_turn(pod, found, now)
+        except TooLongError:
+            self._pods.queue.suspend([one for one in pods if may_put_off and one.metadata.uid not in outcomes], now)
+            return 0
+        except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+            self._promises.withdraw(self._promises.held_by((pod,)))
+            self.cluster.forget(pod.metadata.uid)
+            self._pods.queue.failed(pod.metadata.uid, 1, now)
+            self._reporter.failed(Phase.ALLOCATE, error, (pod,))
+            return 0
+        remark = held_place_remark(self.cluster, found) or reservation_remark(self.cluster, found)
+        for outcome in found:
+            self._reporter.allocated(outcome, steps if outcome is found[0] else 0)
+            outcomes[outcome.pod.metadata.uid] = with_remark(self._forced.explained(outcome), remark)
+            if isinstance(outcome, Assignment):
+                # Before the next turn, so that the next in line can reserve.
+                self._reservations.note(outcome, now)
+        if pod.metadata.uid not in outcomes:
+            # The minimum was met without it, so it has another turn as surplus.
+            self._pods.queue.put_back((pod,), now)
+        return steps
+
+    def _passing(self, pods: Sequence[Pod]) -> AbstractContextManager[None]:
+        """Waive reservations for a job that has a place already, or whose running members wait for these pods."""
+        cluster = self.cluster
+        job = cluster.jobs.job_of(pods[0])
+        tally = cluster.jobs.tally(job) if job.is_gang else None
+        is_stranded = tally is not None and tally.bound and not job.root.is_satisfied(tally.counts)
+        is_owed = bool(is_stranded or self._lent)
+        if is_owed and cluster.reservations.terms and has_grown(cluster, job, self._lent.values()):
+            is_owed = False
+        has_place = self._promises.held_by(pods) or any(cluster.nodes_made_for(pods[0]))
+        return cluster.reservations.waived() if is_owed or has_place else nullcontext()
+
+    def _in_time(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_put_off: bool
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return what `_decide` does. Raises `TooLongError` if the job is to wait for a search in the background."""
+        searches, cluster = self._searches, self.cluster
+        if searches.patience is None:
+            return self._decide(pods, budget, now, None)
+        own = searches.by_key.get(key := search_key(cluster, pods))
+        is_long = self._deadlines.start(searches.patience * searches.part_for(key, pods))
+        if searches.by_key and self._has_to_wait(key, pods, replace(budget, is_late=is_long)):
+            searches.keep_behind(pods if own is None else ())
+            raise TooLongError
+        try:
+            if own is None:
+                return self._decide(pods, budget, now, TurnSearch(is_long, is_hard=searches.has_twins(pods)))
+            if own.has_ended and may_put_off:
+                return self._take_over(key, pods, budget, now, is_long)
+        except TooLongError:
+            pass
+        if may_put_off:
+            self._put_off(key, pods, now)
+        raise TooLongError
+
+    def _take_over(
+        self, key: str, pods: Sequence[Pod], budget: SearchBudget, now: float, is_long: IsLate
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return what `_decide` does for a job whose search in the background has ended."""
+        own = self._searches.by_key[key]
+        search = TurnSearch(is_long, current_finding(self.cluster, own, self._tried(pods), self._hints))
+        try:
+            found, steps = self._decide(pods, budget, now, search)
+            missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
+        except TooLongError:
+            if not own.is_last:
+                raise
+            (found, steps), missed = self._decide(pods, budget, now, None), ClusterEvent.NOTHING
+        refused = [one for one in found if isinstance(one, Refused)]
+        self._searches.end(key, is_in_vain=bool(refused))
+        if any(one.wake & missed for one in refused):
+            self._promises.retries[refused[0].pod.metadata.uid] = now + RETRY_INTERVAL
+        return found, steps
+
+    def _has_to_wait(self, key: str, pods: Sequence[Pod], budget: SearchBudget) -> bool:
+        if self._searches.is_blocked(key, pods[0]):
+            return True
+        has_place = self._lent or self._promises.held_by(pods) or any(self.cluster.nodes_made_for(pods[0]))
+        if has_place or key in self._searches.by_key or self._is_repair(pods[0]):
+            return False
+        return would_overtake(self.cluster, self._pods.queue, self._searches, pods[0], budget)
+
+    def _tried(self, pods: Sequence[Pod]) -> Sequence[Pod]:
+        """Return the pods for which places are sought: of a job with promises, those that may use them."""
+        has_promises = self._promises.held_by(pods)
+        return self._promises.in_promised_subgroups(next_step(self.cluster, pods)) if has_promises else pods
+
+    def _put_off(self, key: str, pods: Sequence[Pod], now: float) -> None:
+        """Hand the searches of the job's turn to the background."""
+        entry = self._pods.queue.entry(pods[0])
+        # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
+        rounds = 1 if entry is None or pods[1:] else min(1 + entry.overruns, MOST_ROUNDS)
+        budget = SearchBudget(steps=POD_STEPS * rounds, is_late=self._deadlines.start(SECONDS_PER_POD * rounds))
+
+        def victims_for(refused: Sequence[Refused]) -> FoundVictims | None:
+            may_search = not self._promises.held_by(pods) and self._may_evict(refused, now)
+            if not may_search or self._fits_soon(refused, budget, TO_THE_END):
+                return None
+            return self._preemption.look_ahead(refused, now, budget.is_late)
+
+        search = partial(search_in_full, self.cluster, self._tried(pods), budget, self._hints, victims_for)
+        self._searches.put_off(key, pods, search)
+
+    def _decide(
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: TurnSearch | None
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
+        promises = self._promises
+        if held := promises.held_by(pods):
+            pods = next_step(self.cluster, pods)
+            if waiting := promises.while_under_way(pods, now):
+                return waiting, 0
+            held = promises.valid(promises.held_by(pods), now)
+        tried = promises.in_promised_subgroups(pods) if held else pods
+        found, steps = allocate_job(self.cluster, tried, budget, self._hints, search or TO_THE_END)
+        if held:
+            found = promises.after_turn(held, pods, found, now)
+        if not found or isinstance(found[0], Assignment):
+            return found, steps
+        found = self._releases.after_turn(found, now)
+        refused = refused_among(self.cluster, found)
+        if not self._may_evict(refused, now):
+            return found, steps
+        if now < (end := max(self._pods.evicts_from(one.pod) for one in refused)):
+            searched, more = self._preemption.delayed(refused, end), 0
+        elif self._fits_soon(refused, budget, search or TO_THE_END):
+            searched, more = self._preemption.needless(refused), 0
+        else:
+            find = find_victims if search is None else search.find_victims
+            searched, more = self._preemption.search(refused, now, budget.is_late, find)
+            if (
+                self._both is not None
+                and not self._searches.is_planning
+                and all(isinstance(one, Refused) for one in searched)
+            ):
+                self._both.without_victims(refused, now)
+        return list({one.pod.metadata.uid: one for one in (*found, *searched)}.values()), steps + more
+
+    def _may_evict(self, refused: Sequence[Refused], now: float) -> bool:
+        # Only the BindRequest of a real pod can carry evictions.
+        if not any(map(self._preemption.may_help, refused)) or all(is_stand_in(one.pod) for one in refused):
+            return False
+        if self._provisioner is None:
+            return True
+        if any(keeper_of(self.cluster, one.pod) for one in refused):
+            return False
+        return self._preemption.settings.prefer is Prefer.EVICT or self._provisioner.has_given_up(refused[0], now)
+
+    def _fits_soon(self, refused: Sequence[Refused], budget: SearchBudget, search: PlaceSearch) -> bool:
+        """Whether the job fits once the devices of abandoned binds are free."""
+        cluster = self.cluster
+        if not (holds := cluster.holds.of_binds()):
+            return False
+        with cluster.statement() as trial:
+            cluster.holds.lift(holds)
+            return bool(search.place_job(cluster, trial, [one.pod for one in refused], budget, self._hints).assignments)
+
+    def _hints(self, pod: Pod) -> NodeHints:
+        only = None if self._provisioner is None else self._provisioner.planned.only_node(pod)
+        held, failed = self._lent.get(pod.metadata.uid), self._pods.failed_nodes.get(pod.metadata.uid, ())
+        return NodeHints(nominated=() if held is None else (held.node,), failed=failed, only=only)
+
+    def _considered(self, outcomes: Iterable[Outcome], now: float) -> list[Assignment | PodCondition]:
+        """Return what is decided about these pods; those that are to be planned for first are left out."""
+        found: list[Assignment | PodCondition] = []
+        for outcome in outcomes:
+            told = outcome if self._provisioner is None else self._provisioner.consider(outcome, now)
+            told = self._promises.told(outcome) or told
+            self._settle(told or outcome, now, is_told=told is not None)
+            if isinstance(outcome, Unschedulable):
+                self.refused[outcome.pod.metadata.uid] = outcome
+            if isinstance(told, Assignment) and self.cluster.queues:
+                was_promised = told.was_promised or self._promises.is_withdrawn(told.pod)
+                told = replace(told, queue=self.cluster.jobs.queue_to_keep(told.pod), was_promised=was_promised)
+            if told is not None:
+                found.append(told)
+        return found
+
+    def _settle(self, outcome: Outcome | Nominated, now: float, *, is_told: bool = True) -> None:
+        """Put the pod where its outcome says. One that is not told yet is planned for first."""
+        self._pods.settle(outcome, now)
+        if not is_stand_in(outcome.pod):
+            self._reporter.decided(outcome)
+        if is_told:
+            self._reservations.note(outcome, now)
+            self._note_repair(outcome)
+
+    def _is_repair(self, pod: Pod) -> bool:
+        entry = self._pods.queue.entry(pod)
+        return entry is not None and entry.job_turn is not None and entry.job_turn.is_repair
+
+    def _is_new_blockage(self, outcome: Outcome | None) -> bool:
+        """Whether a repair has just been refused. Its gang may move, before later jobs take the room for that."""
+        if not isinstance(outcome, Unschedulable) or not self._is_repair(outcome.pod):
+            return False
+        return self.cluster.jobs.job_of(outcome.pod).key not in self.cluster.repairs.blocked
+
+    def _note_repair(self, outcome: Outcome | Nominated) -> None:
+        repairs = self.cluster.repairs
+        if self._is_repair(outcome.pod) or (repairs.blocked and isinstance(outcome, Assignment)):
+            key = self.cluster.jobs.job_of(outcome.pod).key
+            repairs.set_blocked(key, is_blocked=isinstance(outcome, Unschedulable) and self._is_final(outcome))
+
+    def _is_final(self, outcome: Unschedulable) -> bool:
+        """Whether the search for victims was neither put off nor cut short."""
+        unfinished = self._preemption.pauses.unfinished
+        pods = (outcome.pod, *other_members(self.cluster, outcome.pod)) if unfinished else ()
+        return not outcome.is_delayed and unfinished.isdisjoint(pod.metadata.uid for pod in pods)

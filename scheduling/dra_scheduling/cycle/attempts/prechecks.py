@@ -1,0 +1,169 @@
+"""Tells, for a fraction of the cost of a turn, whether a refused job could start or evict by now.
+
+Only `Chance.NONE` is a proof. For everything else the job has a turn, which decides.
+"""
+
+from collections.abc import Collection, Hashable
+from enum import IntEnum
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.charges.queue_sums import QueueSums
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import usable_claims
+from dra_scheduling.cycle.allocate import POD_STEPS
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.pending.queue_state import QueueEntry
+from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
+from dra_scheduling.fit.evaluate import Evaluator
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.gangs.node_room import NodeRoom
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import NO_AMOUNTS, Amounts
+from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+
+NO_MORE = QueueSums()
+
+
+class Chance(IntEnum):
+    """What a turn would bring."""
+
+    NONE = 0
+    UNSURE = 1
+    ROOM = 2
+    """Its pods have room, and nothing but room counts for them."""
+
+
+class _Ask(NamedTuple):
+    """What the pods of a job ask for. `kinds` has one pod of each class, with the number of such pods."""
+
+    entries: list[QueueEntry]
+    preemptor: Preemptor
+    kinds: tuple[tuple[Pod, int], ...]
+    is_plain: bool
+    least: Amounts
+    """What its queue is charged at least; nothing if it is open which of the pods would be placed."""
+
+
+class StartChances:
+    """Answers for the first jobs of sets. Sets that differ only in part share that part of the answer."""
+
+    def __init__(self, cluster: Cluster, preemption: Preemption) -> None:
+        self._cluster, self._preemption = cluster, preemption
+        self._asks: dict[Hashable, _Ask] = {}
+        self._room: dict[Hashable, Chance] = {}
+        self._rights: dict[Hashable, bool] = {}
+        self._budget = SearchBudget(steps=POD_STEPS)
+
+    def begin(self, sets: Collection[WaitingSet]) -> None:
+        """Start a call of `decide`, with the steps of one pod for all answers. Only these sets ask for the same."""
+        self._budget = SearchBudget(steps=POD_STEPS)
+        self.outdate()
+        if len(self._asks) > 2 * len(sets):
+            self._asks = {one.likeness: self._asks[one.likeness] for one in sets if one.likeness in self._asks}
+
+    def outdate(self) -> None:
+        """Forget the answers, since the cluster has changed."""
+        self._room.clear()
+        self._rights.clear()
+
+    def of(self, equal: WaitingSet) -> Chance:
+        """Return the chance of the first job of a set."""
+        likeness = equal.likeness
+        shape = likeness.pods, likeness.terms
+        if self._room.get(shape) is Chance.NONE and self._rights.get(shape) is False:
+            return Chance.NONE
+        ask = self._ask(equal)
+        if ask is None:
+            return Chance.UNSURE
+        is_within = self._is_within_limits(ask)
+        if shape not in self._room:
+            with self._cluster.reservations.waived():
+                self._room[shape] = self._room_for(equal, ask, ()) if is_within else Chance.NONE
+        if self._room[shape] and (chance := self._beside_reservations(equal, ask, self._room[shape])):
+            return chance
+        if shape not in self._rights:
+            preemptor = ask.preemptor if is_within else replace(ask.preemptor, is_over_limit=True)
+            self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
+        return Chance.UNSURE if self._rights[shape] else Chance.NONE
+
+    def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: Chance) -> Chance:
+        reserved = self._cluster.reservations
+        closed = tuple(tuple(reserved.closed_to(pod)) for pod, _ in ask.kinds) if reserved.terms else ()
+        if not any(closed):
+            return without
+        # A job that only reservations keep out is to say whose they are.
+        untold = (terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving)
+        return self._room_for(equal, ask, closed) or (Chance.UNSURE if set(closed[0]) & set(untold) else Chance.NONE)
+
+    def _ask(self, equal: WaitingSet) -> _Ask | None:
+        entries, known = equal.first, self._asks.get(equal.likeness)
+        if known is not None and known.entries is entries:
+            return known
+        pods = [one.pod for one in entries]
+        refused = [Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.NOTHING) for pod in pods]
+        preemptor = preemptor_of(self._cluster, refused)
+        if preemptor is None:
+            return None
+        by_class: dict[PodClass | None, list[Pod]] = {}
+        for pod in pods:
+            by_class.setdefault(self._class_of(pod) if preemptor.classes[1:] else None, []).append(pod)
+        root = preemptor.job.root
+        is_plain = len(by_class) == 1 and preemptor.is_monotone and not (root.children or root.constraint.is_set)
+        kinds = tuple((some[0], len(some)) for some in by_class.values())
+        least = self._cluster.charges.least_demand(pods) if len(pods) == preemptor.count else NO_AMOUNTS
+        found = self._asks[equal.likeness] = _Ask(entries, preemptor, kinds, is_plain, least)
+        return found
+
+    def _is_within_limits(self, ask: _Ask) -> bool:
+        cluster, pods = self._cluster, ask.preemptor.pods
+        if not cluster.queues or not cluster.limits.has_ceiling(pods[0]):
+            return True
+        if len(pods) > ask.preemptor.count:
+            # It is open which of them would be placed.
+            return any(not isinstance(cluster.limits.verdict(pod), Refusal) for pod, _ in ask.kinds)
+        return cluster.limits.has_room(pods[0], ask.least, NO_MORE)
+
+    def _room_for(self, equal: WaitingSet, ask: _Ask, closed: Hashable) -> Chance:
+        # Without a ceiling, the queue makes no difference to the nodes.
+        if self._cluster.queues and self._cluster.limits.has_ceiling(ask.kinds[0][0]):
+            return self._counted(ask)
+        key = equal.likeness.pods, closed
+        if key not in self._room:
+            self._room[key] = self._counted(ask)
+        return self._room[key]
+
+    def _counted(self, ask: _Ask) -> Chance:
+        """Count the pods that the nodes would take, each class by itself and without the rules across nodes."""
+        cluster, room = self._cluster, 0
+        devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
+        for pod, count in ask.kinds:
+            found = self._class_of(pod)
+            if found is None or found.refusal is not None:
+                return Chance.UNSURE
+            local = found.local or found
+            ranking = local.ordered.ranking
+            evaluator = Evaluator(local, cluster.nodes, devices, self._budget, cluster.changes)
+            ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
+            self._budget = self._budget.after(evaluator.steps)
+            if self._budget.is_spent:
+                return Chance.UNSURE
+            if 0 < len(ranking.fits) < count:
+                bounds = NodeRoom(cluster, local, ask.preemptor.demands[0].shared)
+                room += min(sum(bounds.on(cluster.nodes[node]).pods for node in ranking.fits), count)
+            else:
+                room += min(len(ranking.fits), count)
+        if room < ask.preemptor.count:
+            return Chance.NONE
+        return Chance.ROOM if ask.is_plain else Chance.UNSURE
+
+    def _class_of(self, pod: Pod) -> PodClass | None:
+        cluster = self._cluster
+        resolved = usable_claims(cluster, pod)
+        found = None if isinstance(resolved, Refusal) else cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+        return found if isinstance(found, PodClass) else None

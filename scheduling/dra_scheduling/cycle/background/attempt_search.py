@@ -1,0 +1,191 @@
+"""The searches of one turn: short ones in the loop, long ones by way of the background."""
+
+from collections.abc import Callable, Sequence
+from contextlib import nullcontext
+from itertools import islice
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, decide_pod
+from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.cycle.allocate import allocate_job
+from dra_scheduling.cycle.allocate_gang import PlaceSearch
+from dra_scheduling.cycle.background.result_checks import (
+    as_places,
+    as_refusals,
+    checked_places,
+    checked_victims,
+    job_basis,
+    places_in,
+    refusals_of,
+)
+from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError
+from dra_scheduling.cycle.order import REPAIR_PRIORITY
+from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, SchedulingQueue
+from dra_scheduling.cycle.search_results import FoundVictims, SearchFinding
+from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.gangs.job_placement import JobPlacement
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment, Outcome, Refused
+from dra_scheduling.victims.actions import SearchResult, SearchTurn, find_victims
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor, refused_among
+from dra_scheduling.victims.settings import EvictionSettings
+
+MOST_GUARDS = 8
+"""Of the jobs that wait for the background, so many keep others from their room."""
+MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
+
+
+class TurnSearch(PlaceSearch):
+    """Raises `TooLongError` unless a search ends before it `is_long`, or the job's `finding` still holds."""
+
+    def __init__(self, is_long: IsLate, finding: SearchFinding | None = None, *, is_hard: bool = False) -> None:
+        """For a job that `is_hard`, no search for victims is begun."""
+        self._ask, self._finding, self._is_hard = is_long, finding, is_hard
+        self._was_long = False
+        self._is_thorough = bool(finding and finding.victims and finding.victims.places and not finding.refusals)
+        """Whether the job may fit without the victims by now. Another copy would again miss what is freed meanwhile."""
+        self.has_used_finding = False
+
+    def decide_pod(self, cluster: Cluster, pod: Pod, budget: SearchBudget, hints: NodeHints) -> tuple[Outcome, int]:
+        """Return what the nodes say to the pod, and the steps."""
+        found = self._finding
+        if found is not None and found.places:
+            outer = cluster.open_statement
+            with cluster.statement() if outer is None else nullcontext(outer) as trial:
+                placed = checked_places(cluster, trial, found.places, (pod,))
+            if placed:
+                return placed[0], 0
+        result = decide_pod(cluster, pod, self._short(budget), hints)
+        if not self._was_long:
+            return result
+        return self._refusals((pod,), fits=isinstance(result[0], Assignment)).refusals[0], result[1]
+
+    def place_job(
+        self, cluster: Cluster, trial: Statement, pods: Sequence[Pod], budget: SearchBudget, hints: HintsOf
+    ) -> JobPlacement:
+        """Return the places of a gang's next step, or the refusals."""
+        places = () if self._finding is None else self._finding.places
+        if places and (placed := checked_places(cluster, trial, places, pods)):
+            return JobPlacement(assignments=placed)
+        # Where a few places were lost meanwhile, the others are a good start.
+        nodes = {one.uid: (one.node,) for one in places}
+
+        def near(pod: Pod) -> NodeHints:
+            return replace(hints(pod), nominated=nodes[pod.metadata.uid]) if pod.metadata.uid in nodes else hints(pod)
+
+        result = super().place_job(cluster, trial, pods, self._short(budget), near if nodes else hints)
+        return self._refusals(pods, fits=bool(result.assignments)) if self._was_long else result
+
+    def find_victims(
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        settings: EvictionSettings,
+        now: float,
+        turn: SearchTurn,
+        is_late: IsLate,  # noqa: ARG002  the patience ends first
+    ) -> SearchResult:
+        """Return what the function of that name returns."""
+        known = None if self._finding is None else self._finding.victims
+        if known is not None and (result := checked_victims(occupants, preemptor, known, now)) is not None:
+            self.has_used_finding = True
+            return result
+        self._was_long |= self._is_hard
+        self._check()
+        result = find_victims(occupants, preemptor, settings, now, replace(turn, check=self._check), self._is_long)
+        if self._was_long:
+            raise TooLongError
+        return result
+
+    def _short(self, budget: SearchBudget) -> SearchBudget:
+        return budget if self._is_thorough else replace(budget, is_late=self._is_long)
+
+    def _is_long(self) -> bool:
+        self._was_long = self._was_long or self._ask()
+        return self._was_long
+
+    def _check(self) -> None:
+        if self._is_long():
+            raise TooLongError
+
+    def _refusals(self, pods: Sequence[Pod], *, fits: bool) -> JobPlacement:
+        """Return the refusals that were found in the background, unless a search that was cut short says it `fits`."""
+        if fits or self._finding is None or not self._finding.refusals:
+            raise TooLongError
+        self.has_used_finding = True
+        return JobPlacement(refusals=refusals_of(self._finding.refusals, pods))
+
+
+def search_in_full(
+    cluster: Cluster,
+    pods: Sequence[Pod],
+    budget: SearchBudget,
+    hints: HintsOf,
+    victims_for: Callable[[Sequence[Refused]], FoundVictims | None],
+) -> SearchFinding:
+    """Return the job's free places, else its victims if it may search for any. The cluster stays as it is."""
+    with cluster.statement():
+        outcomes, _ = allocate_job(cluster, pods, budget, hints)
+    places, refused = as_places(outcomes), refused_among(cluster, outcomes)
+    victims = victims_for(refused) if refused and not places else None
+    found = SearchFinding(basis="", places=places, refusals=as_refusals(outcomes), victims=victims)
+    return replace(found, basis=job_basis(cluster, pods, hints, places_in(found)))
+
+
+def current_finding(
+    cluster: Cluster, own: LongSearch | None, pods: Sequence[Pod], hints: HintsOf
+) -> SearchFinding | None:
+    """Return the finding of a search unless the job has changed since, without the refusals that must not count."""
+    if own is None or (found := own.finding) is None:
+        return None
+    if found.basis != job_basis(cluster, pods, hints, places_in(found)):
+        return None
+    return replace(found, refusals=()) if _refusal_harms(cluster, own.missed, found, pods) else found
+
+
+def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: SearchFinding, pods: Sequence[Pod]) -> bool:
+    """Whether a refusal that may be outdated would evict, or end a promise whose victims are gone."""
+    at = cluster.placements
+    if held := [one for pod in pods if (one := at.promise_of(pod.metadata.uid)) is not None]:
+        return bool(missed & MAY_FIT_NOW) and not any(map(at.awaits_victims, held))
+    return bool(places_in(found)) and any(missed & (one.wake | MAY_FIT_NOW) for one in found.refusals)
+
+
+def would_overtake(
+    cluster: Cluster, queue: SchedulingQueue, searches: BackgroundSearches, pod: Pod, budget: SearchBudget
+) -> bool:
+    """Whether the pod would take room that a job may need which ranks before it, and is still searching."""
+    job, uid = cluster.jobs.job_of(pod), pod.metadata.uid
+    if is_system_pod(pod) or isinstance(own := present_class(cluster, pod), Refusal):
+        return False
+    node = ""
+    guards = (one for key, one in searches.by_key.items() if key != PLAN and (one.stale or not one.is_repeated))
+    for other in islice(guards, MOST_GUARDS):
+        members = queue.pods_of(other.uids)
+        if uid in other.uids or not members or isinstance(wanted := present_class(cluster, members[-1]), Refusal):
+            continue
+        if other.stale:
+            # It has lost one finding to other pods already.
+            is_behind = job.priority <= other.priority and other.number > 0
+        elif wanted.has_devices and not own.has_devices:
+            is_behind = False
+        elif cluster.queues and job.queue != other.queue and other.priority <= REPAIR_PRIORITY // 2:
+            is_behind = cluster.reservations.rank_of(job, pod) > other.rank
+        else:
+            is_behind = job.priority < other.priority
+        if is_behind and not node:
+            outcome, _ = decide_pod(cluster, pod, budget, NO_HINTS)
+            if not isinstance(outcome, Assignment):
+                return False
+            node = outcome.node
+        if is_behind and any(static_refusal(one, cluster.nodes[node].node) is None for one in members):
+            return True
+    return False

@@ -1,0 +1,250 @@
+"""Turns the results of searches into findings, and findings back into results for the cluster as it is by now.
+
+A finding only says where to look. Every place is asked of the rules again, so a stale one cannot give a device twice.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from math import inf
+from typing import Any, cast
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.digests import digest_of
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import allocations_of
+from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cluster.statement import Statement
+from dra_scheduling.cycle.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims, SearchFinding
+from dra_scheduling.gangs.device_choices import placement_with
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment, Outcome, OutOfBudget, Unschedulable, Waiting
+from dra_scheduling.victims.actions import SearchResult
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.search.bounds import DemandRooms, RoomBound
+from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.victims.units import FREE, Unit, cost_of, occupants_of
+
+_KINDS = {kind.__name__: kind for kind in (Unschedulable, Waiting, OutOfBudget)}
+
+
+def pods_basis(pods: Iterable[Pod]) -> str:
+    """Return a digest of who the pods are and what they ask for."""
+    return digest_of(
+        {pod.metadata.uid: (pod.spec, pod.metadata.labels, pod.status.resource_claim_statuses) for pod in pods}
+    )
+
+
+def job_basis(cluster: Cluster, pods: Sequence[Pod], hints: HintsOf, places: Iterable[FoundPlace]) -> str:
+    """Return a digest of what makes these places a whole step of the job: its minimums, members and domains."""
+    job = cluster.jobs.job_of(pods[0])
+    running = sorted((pod.metadata.uid, node) for pod, node in cluster.jobs.places(job)) if job.is_gang else []
+    nodes = {one.node for one in places} | {node for _, node in running}
+    labels = {node: state.node.metadata.labels for node in nodes if (state := cluster.nodes.get(node))}
+    topologies = {name: one.spec for name, one in cluster.jobs.topologies.items()}
+    members = {pod.metadata.uid: (cluster.jobs.leaf_of(job, pod), hints(pod).only) for pod in pods}
+    terms = job.key, job.root, job.queue, job.priority, job.fault is None, job.is_gang and cluster.jobs.counts(job)
+    return digest_of((pods_basis(pods), members, terms, running, labels, topologies))
+
+
+def places_in(finding: SearchFinding) -> tuple[FoundPlace, ...]:
+    """Return the places of the job, be they free or those of victims."""
+    return finding.places if finding.victims is None else finding.victims.places
+
+
+def as_places(outcomes: Iterable[Outcome]) -> tuple[FoundPlace, ...]:
+    """Return the places among the outcomes."""
+    return tuple(_as_place(one) for one in outcomes if isinstance(one, Assignment))
+
+
+def as_refusals(outcomes: Iterable[Outcome]) -> tuple[FoundRefusal, ...]:
+    """Return the other outcomes."""
+    return tuple(
+        FoundRefusal(one.pod.metadata.uid, cast("Any", type(one).__name__), one.message, one.reasons, one.wake)
+        for one in outcomes
+        if not isinstance(one, Assignment)
+    )
+
+
+def as_victims(occupants: Occupants, preemptor: Preemptor, result: SearchResult) -> FoundVictims:
+    """Return the result of a search for victims as a finding."""
+    if (found := result.victims) is None:
+        retry_at = result.retry_at if result.retry_at < inf else None
+        return FoundVictims(
+            message=result.message,
+            retry_at=retry_at,
+            searched=result.searched,
+            steps=result.steps,
+            is_delayed=result.is_delayed,
+        )
+    occupants.refresh()
+    finding = FoundVictims(
+        places=as_places(found.assignments),
+        reason=found.reason,
+        units=tuple(map(_as_unit, found.units)),
+        violating=tuple(sorted(one.uid for one in found.violating)),
+        spared=dict(found.spared),
+        pods_on={one.node: _pods_on(occupants.cluster, one.node) for one in found.assignments},
+        steps=result.steps,
+    )
+    bounds = _bounds(occupants, preemptor, finding.places[0].node, _units(occupants, finding))
+    return replace(finding, room=tuple(one.slots for one in bounds))
+
+
+def refusals_of(
+    found: Iterable[FoundRefusal], pods: Iterable[Pod]
+) -> tuple[Unschedulable | Waiting | OutOfBudget, ...]:
+    """Return the outcomes of the pods as they are now."""
+    by_uid = {pod.metadata.uid: pod for pod in pods}
+    return tuple(
+        _KINDS[one.kind](pod=by_uid[one.uid], message=one.message, reasons=one.reasons, wake=one.wake) for one in found
+    )
+
+
+def checked_places(
+    cluster: Cluster, trial: Statement, places: Sequence[FoundPlace], pods: Iterable[Pod]
+) -> tuple[Assignment, ...]:
+    """Return the assignments to these places; none unless the rules allow all. The statement stays as it is."""
+    by_uid, start = {pod.metadata.uid: pod for pod in pods}, trial.checkpoint()
+    for pod in filter(None, (by_uid.get(one.uid) for one in places)):
+        if cluster.placements.promise_of(pod.metadata.uid) is not None:
+            cluster.placements.set_plan(pod, None)
+    found: list[Assignment] = []
+    for place in places:
+        if (assignment := _checked_place(cluster, by_uid.get(place.uid), place)) is None:
+            break
+        trial.assume(assignment)
+        found.append(assignment)
+    trial.rollback(start)
+    return tuple(found) if len(found) == len(places) else ()
+
+
+def checked_victims(occupants: Occupants, preemptor: Preemptor, found: FoundVictims, now: float) -> SearchResult | None:
+    """Return the result for the cluster as it is; None if the victims do not make room, or are no longer all needed.
+
+    Whether they may be evicted is for `eviction_refusal` to say, as after any search.
+    """
+    if not found.places:
+        retry_at = inf if found.retry_at is None else found.retry_at
+        return SearchResult(
+            message=found.message,
+            retry_at=retry_at,
+            searched=found.searched,
+            steps=found.steps,
+            is_delayed=found.is_delayed,
+        )
+    cluster = occupants.cluster
+    occupants.refresh(now)
+    units = list(_units(occupants, found))
+    pods = occupants_of(units)
+    if _has_changed(units, found):
+        return None
+    bounds = _bounds(occupants, preemptor, found.places[0].node, units)
+    if any(bound.slots > before for bound, before in zip(bounds, found.room, strict=False)):
+        # A member may fit elsewhere by now, without its victims.
+        return None
+    changed = {node for node, digest in found.pods_on.items() if digest != _pods_on(cluster, node)}
+    doubtful = [unit for unit in units if _is_doubtful(unit, bounds, changed)]
+    moves: dict[str, Assignment] = {}
+    with cluster.statement() as statement:
+        trials = Trials(cluster, statement, preemptor.pods, SearchBudget())
+        trials.evict_only(pods)
+        assignments = checked_places(cluster, statement, found.places, preemptor.pods)
+        if not assignments or any(_can_spare(trials, unit, units, assignments) for unit in doubtful):
+            return None
+        if found.reason == CONSOLIDATE:
+            moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
+            trials.evict_only(one for one in pods if one.is_leaving)
+            if len(moves := trials.move(assignments, [one.pod for one in moved])) < len(moved):
+                return None
+    violating = frozenset(one for one in pods if one.uid in found.violating)
+    victims = Victims(
+        reason=found.reason,
+        pods=pods,
+        units=units,
+        assignments=assignments,
+        cost=cost_of(units, now, len(violating)),
+        violating=violating,
+        moves=moves,
+        spared=found.spared,
+    )
+    return SearchResult(victims=victims, steps=found.steps)
+
+
+def _as_place(assignment: Assignment) -> FoundPlace:
+    devices = tuple(result.device_id for one in allocations_of(assignment) for result in one.devices.results)
+    return FoundPlace(assignment.pod.metadata.uid, assignment.node, devices)
+
+
+def _as_unit(unit: Unit) -> FoundUnit:
+    uids, nodes = zip(*((one.uid, one.node) for one in unit.occupants), strict=True)
+    return FoundUnit(uids, unit.tier, unit.is_surplus, nodes)
+
+
+def _checked_place(cluster: Cluster, pod: Pod | None, place: FoundPlace) -> Assignment | None:
+    if pod is None or isinstance(resolved := usable_claims(cluster, pod), Refusal):
+        return None
+    if isinstance(pod_class := class_of(cluster, pod, resolved), Refusal):
+        return None
+    placement = placement_with(cluster, pod_class, place.node, frozenset(place.devices))
+    return None if placement is None else assignment_of(cluster, pod, place.node, resolved, placement)
+
+
+def _pods_on(cluster: Cluster, node: str) -> str:
+    return digest_of(sorted(cluster.placements.charges_on(node)))
+
+
+def _bounds(occupants: Occupants, preemptor: Preemptor, node: str, units: Iterable[Unit]) -> list[RoomBound]:
+    """Return a gang's bounds in the domain of the node, once the units and all leaving pods are gone.
+
+    A single pod needs none: if it fits elsewhere by now, its search for a place says so.
+    """
+    if (nodes := next((one for one in preemptor.domains or () if node in one), None)) is None:
+        return []
+    gone = [one for name in nodes for one in occupants.on[name] if one.is_leaving]
+    gone += [one for unit in units for one in unit.occupants]
+    bounds = [RoomBound(DemandRooms(occupants, demand), nodes) for demand in preemptor.demands]
+    for bound in bounds:
+        bound.release(gone)
+    return bounds
+
+
+def _is_doubtful(unit: Unit, bounds: Iterable[RoomBound], changed: set[str]) -> bool:
+    """Whether pods may have left the unit's nodes, and counting does not prove that it is still needed."""
+    if unit.tier == FREE or changed.isdisjoint(one.node for one in unit.occupants):
+        return False
+    is_met = True
+    for bound in bounds:
+        bound.restore(unit.occupants)
+        is_met &= bound.is_met
+        bound.release(unit.occupants)
+    return is_met
+
+
+def _units(occupants: Occupants, found: FoundVictims) -> Iterator[Unit]:
+    """Yield the units without the pods that are gone."""
+    for unit in found.units:
+        if members := tuple(filter(None, map(occupants.by_uid.get, unit.uids))):
+            yield Unit(members, unit.tier, unit.is_surplus)
+
+
+def _has_changed(units: Sequence[Unit], found: FoundVictims) -> bool:
+    """Whether a pod that was leaving stays, or a nominee has been placed elsewhere."""
+    places = {place for unit in found.units for place in zip(unit.uids, unit.nodes, strict=True)}
+    return any(
+        (unit.tier == FREE and not one.is_leaving) or (one.uid, one.node) not in places
+        for unit in units
+        for one in unit.occupants
+    )
+
+
+def _can_spare(trials: Trials, unit: Unit, units: Sequence[Unit], assignments: Sequence[Assignment]) -> bool:
+    """Whether the members on the unit's nodes fit there if only the other units go."""
+    own = {one.node for one in unit.occupants}
+    trials.evict_only(occupants_of(other for other in units if other is not unit))
+    return trials.still_fit([one for one in assignments if one.node in own])

@@ -1,0 +1,257 @@
+"""The part of the loop that knows which searches go on in the background, and who waits for them.
+
+A search runs in an open statement, so no event can be taken in halfway. One that takes long is therefore given up and
+started again on a snapshot, while the loop goes on. There is one such search at a time.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from copy import copy
+from itertools import islice
+from typing import Protocol
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import present_class
+from dra_scheduling.cycle.events import Event, LeadershipChanged, SearchEnded
+from dra_scheduling.cycle.order import REPAIR_PRIORITY
+from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.pending.queue_state import EntryState
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.fit.reserved_nodes import ShareRank
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
+
+PLAN = "plan"
+"""The key of the search for new nodes. Those of jobs are `search_key`."""
+MOST_ATTEMPTS = 2
+"""After so many stale findings the loop searches by itself, so that every search ends."""
+MOST_REMEMBERED = 1_000
+LINE_PART = 0.25
+"""Of the patience, for a gang while other searches are long: hard gangs come in numbers."""
+TWINS = 3
+"""So many equal gangs in a row were not slow because of cold caches alone."""
+
+
+class TooLongError(Exception):
+    """A search has used up the loop's patience. It has left nothing behind."""
+
+
+class Background(Protocol):
+    """Runs searches outside of the loop."""
+
+    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+        """Run the search on the cluster as it is during this call; `SearchEnded` is to follow in any case."""
+
+
+class NoBackground:
+    """For a replay, whose recording has the findings."""
+
+    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+        """Do nothing."""
+
+
+NO_BACKGROUND = NoBackground()
+
+
+class LongSearch(msgspec.Struct, kw_only=True):
+    """A search that was given up in the loop. It waits for its start, runs under a `number`, or `has_ended`."""
+
+    uids: tuple[str, ...]
+    priority: int
+    queue: str
+    tenant: str
+    rank: ShareRank
+    is_repeated: bool
+    """Whether the job's last long search was in vain. Other jobs have passed it since, and still do."""
+    number: int = 0
+    has_ended: bool = False
+    was_called: bool = False
+    """Whether its pods were given the turn in which it starts, or in which its finding is used."""
+    finding: SearchFinding | None = None
+    stale: int = 0
+    """How many of its findings were of no use."""
+    missed: ClusterEvent = ClusterEvent.NOTHING
+    """What has changed since its snapshot."""
+
+    @property
+    def is_last(self) -> bool:
+        """Whether the loop searches by itself if this finding is of no use either."""
+        return self.stale + 1 >= MOST_ATTEMPTS
+
+
+class BackgroundState(Value, frozen=True, kw_only=True):
+    """Everything that is remembered, for a snapshot."""
+
+    searches: tuple[tuple[str, LongSearch], ...] = ()
+    started: int = 0
+    behind: tuple[str, ...] = ()
+    in_vain: tuple[str, ...] = ()
+
+
+def search_key(cluster: Cluster, pods: Sequence[Pod]) -> str:
+    """Return what tells the search for the pods of one turn from others."""
+    return "/".join(cluster.jobs.job_of(pods[0]).key) if pods[1:] else pods[0].metadata.uid
+
+
+class BackgroundSearches(LoopPart):
+    """The long searches by key, the first to be given up first."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        queue: SchedulingQueue,
+        background: Background,
+        patience: float | None,
+        state: BackgroundState,
+    ) -> None:
+        self._cluster, self._queue, self._background = cluster, queue, background
+        self.patience = patience
+        """The seconds that a search may take in the loop; None for any time."""
+        self.by_key = {key: copy(one) for key, one in state.searches}
+        self._started = state.started
+        self._behind = dict.fromkeys(state.behind)
+        """The UIDs of the pods that must not pass a job which searches."""
+        self._in_vain = dict.fromkeys(state.in_vain)
+        self._running = {key: one for key, one in self.by_key.items() if one.number}
+        self._planned = frozenset(self.by_key[PLAN].uids if PLAN in self.by_key else ())
+        queue.wake_watchers.append(self._note)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the searches and who waits for them."""
+        searches = tuple((key, copy(one)) for key, one in self.by_key.items())
+        behind, in_vain = tuple(self._behind), tuple(self._in_vain)
+        return {"background": BackgroundState(searches=searches, started=self._started, behind=behind, in_vain=in_vain)}
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Give a job its turn once its search has ended. Findings do not outlast a change of leadership."""
+        if isinstance(event, LeadershipChanged):
+            for key in list(self.by_key):
+                self.keep_behind(self._queue.pods_of(self.by_key[key].uids))
+                self.end(key)
+        elif isinstance(event, SearchEnded):
+            for key, one in self._running.items():
+                if one.number == event.number:
+                    one.has_ended, one.finding = True, event.finding
+                    one.stale = MOST_ATTEMPTS if event.finding is None else one.stale
+                    self._queue.resume(one.uids if key != PLAN else ())
+
+    def update(self, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Give the next job its turn, in which it starts its search; forget those that no longer wait for one."""
+        while (key := self._next_key()) is not None:
+            one = self.by_key[key]
+            if self._is_ready(one) or (not one.was_called and self._queue.resume(one.uids)):
+                one.was_called = True
+                return
+            # Its pods are gone, or have had their turn as another job.
+            self.keep_behind(self._queue.pods_of(one.uids))
+            self.end(key)
+
+    def next_time(self) -> float | None:
+        """Return at once if the next search may start."""
+        key = self._next_key()
+        return None if key is None or self._is_ready(self.by_key[key]) else 0.0
+
+    @property
+    def is_planning(self) -> bool:
+        """Whether a plan is being made, or has not been taken over yet."""
+        return PLAN in self.by_key
+
+    @property
+    def is_running(self) -> bool:
+        """Whether a search has begun and not ended."""
+        return any(not one.has_ended for one in self._running.values())
+
+    @property
+    def has_plan(self) -> bool:
+        """Whether the search for a plan has ended, and is to be taken over."""
+        return self.is_planning and self.by_key[PLAN].has_ended
+
+    def is_blocked(self, key: str, pod: Pod) -> bool:
+        """Whether a turn has to wait for a search: the job's own, an earlier job's, or a plan with the pod."""
+        if self.is_planning and pod.metadata.uid in self._planned:
+            return True
+        own = self.by_key.get(key)
+        return own is not None and not own.has_ended and bool(self._running)
+
+    def part_for(self, key: str, pods: Sequence[Pod]) -> float:
+        """Return the part of the patience that a turn of these pods gets."""
+        return LINE_PART if pods[1:] and self.by_key and key not in self.by_key else 1.0
+
+    def has_twins(self, pods: Sequence[Pod]) -> bool:
+        """Whether the last searches in line are for gangs like this one, so that its victims would take long, too."""
+        if len(self.by_key) < TWINS or not pods[1:]:
+            return False
+        last = (self._queue.pods_of(one.uids) for one in islice(reversed(self.by_key.values()), TWINS))
+        shape = self._shape(pods)
+        return all(len(others) == len(pods) and self._shape(others) == shape for others in last)
+
+    def put_off(self, key: str, pods: Sequence[Pod], search: Callable[[], SearchFinding]) -> None:
+        """Let the search go on in the background, at once unless another job's does."""
+        before, cluster = self.by_key.get(key), self._cluster
+        job, entry = cluster.jobs.job_of(pods[0]), self._queue.entry(pods[0])
+        is_repair = entry is not None and entry.job_turn is not None and entry.job_turn.is_repair
+        self._running.pop(key, None)
+        own = self.by_key[key] = LongSearch(
+            uids=tuple(pod.metadata.uid for pod in pods),
+            priority=job.priority + is_repair * REPAIR_PRIORITY,
+            queue=job.queue,
+            tenant="" if entry is None else entry.tenant,
+            rank=cluster.reservations.rank_of(job, pods[0]),
+            is_repeated=key in self._in_vain,
+            stale=0 if before is None else before.stale + before.has_ended,
+        )
+        if key == PLAN:
+            self._planned = frozenset(own.uids)
+        if key == PLAN or not self._running:
+            self._started += 1
+            own.number, self._running[key] = self._started, own
+            self._background.start(own.number, search)
+
+    def keep_behind(self, pods: Iterable[Pod]) -> None:
+        """Give these pods their turn when a search is over."""
+        self._behind.update(dict.fromkeys(pod.metadata.uid for pod in pods))
+
+    def end(self, key: str, *, is_in_vain: bool = False) -> None:
+        """Forget a search, and let the pods try again that have waited behind it."""
+        self._running.pop(key, None)
+        if (ended := self.by_key.pop(key, None)) is None:
+            return
+        if self._queue.pacing.floods(ended.tenant):
+            # Its other searches go to the end of the line.
+            for other in [other for other, one in self.by_key.items() if one.tenant == ended.tenant]:
+                self.by_key[other] = self.by_key.pop(other)
+        self._in_vain.pop(key, None)
+        if is_in_vain:
+            self._in_vain[key] = None
+            if len(self._in_vain) > MOST_REMEMBERED:
+                del self._in_vain[next(iter(self._in_vain))]
+        behind, self._behind = self._behind, {}
+        self._queue.resume(behind)
+
+    def _shape(self, pods: Sequence[Pod]) -> tuple[str, int, object]:
+        job = self._cluster.jobs.job_of(pods[0])
+        return job.queue, job.priority, present_class(self._cluster, pods[-1])
+
+    def _is_ready(self, one: LongSearch) -> bool:
+        return any(self._queue.state_of(uid) is EntryState.READY for uid in one.uids)
+
+    def _next_key(self) -> str | None:
+        """Return the job that is due a turn: that with a finding, else the most important one that waits.
+
+        Searches that are repeated, and those of floods, only have a turn at the head of the line. They may never end.
+        """
+        for key, one in self._running.items():
+            if key != PLAN:
+                return key if one.has_ended else None
+        if self._running or not self.by_key:
+            return None
+        floods, by_key = self._queue.pacing.floods, self.by_key
+        new = (key for key, one in by_key.items() if not (one.is_repeated or floods(one.tenant)))
+        return max((next(iter(by_key)), *new), key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority))
+
+    def _note(self, change: ClusterEvent) -> None:
+        for one in self._running.values():
+            one.missed |= change

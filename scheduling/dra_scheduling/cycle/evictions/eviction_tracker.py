@@ -1,0 +1,253 @@
+"""Follows each eviction from its decision to its end: counts it for the brake, and finishes a gang that is half gone.
+
+Both must outlast pods, promises and this process, so they are kept in EvictionRecords.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, StaleGang
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.jobs.failed_starts import NEVER_READY
+from dra_scheduling.jobs.job import DisruptionMode, JobKey
+from dra_scheduling.jobs.staleness import MOVED
+from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
+from dra_scheduling.model.crds.eviction_records import (
+    DecidedEviction,
+    EvictionRecord,
+    EvictionRecordSpec,
+    GangReadiness,
+)
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims import eviction_backoff as brake
+from dra_scheduling.victims.budgets import budgets_left
+from dra_scheduling.victims.final_check import Stranded, eviction_refusal
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.victims.whole_units import below_minimum
+
+BRAKED, REFUSED = "EvictionBrake", "EvictionFailed"
+LOOK_SECONDS = 1.0
+SETTLE_SECONDS = 5.0
+"""So long after the end of a promise an eviction may still show up, or a replacement make the gang whole again."""
+RETRY_SECONDS = 15.0
+SWEEP_SECONDS = 60.0
+
+
+class DecidedState(Value, frozen=True):
+    """The fields of `DecidedEvictions`, for recordings."""
+
+    records: tuple[EvictionRecord, ...] = ()
+    deadlines: tuple[tuple[ObjectKey, float], ...] = ()
+    next_look: float = 0.0
+
+
+class DecidedEvictions(LoopPart):
+    """Keeps `cluster.eviction_records`. A record that only waits for single pods to go is not written."""
+
+    def __init__(self, cluster: Cluster, settings: EvictionSettings, state: DecidedState) -> None:
+        self._cluster, self._settings, self._records = cluster, settings, cluster.eviction_records
+        self._records |= {one.key: one for one in state.records}
+        for one in state.records:
+            cluster.failed_starts.set_record(one.key, one)
+        self._deadlines = dict(state.deadlines)
+        """For each eviction under way, when it is finished or given up unless a promise carries it on."""
+        self._next_look, self._next_sweep = state.next_look, 0.0
+        self._changed: dict[ObjectKey, EvictionRecord | None] = {}
+        self._notices: list[EvictionNotice] = []
+
+    @property
+    def is_on(self) -> bool:
+        """Whether evictions are carried out."""
+        return self._settings.mode is EvictionMode.ON
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the records and their deadlines."""
+        state = DecidedState(tuple(self._records.values()), tuple(self._deadlines.items()), self._next_look)
+        return {"evictions": state}
+
+    def next_time(self) -> float | None:
+        """Return when the evictions under way are looked at next."""
+        return self._next_look if self._deadlines else None
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Follow an eviction that an earlier leader has decided."""
+        if isinstance(record := change.value, EvictionRecord) and record.spec.under_way is not None:
+            self._deadlines.setdefault(record.key, change.now + SETTLE_SECONDS)
+
+    def observe_event(self, event: Event, now: float) -> None:
+        """Take over. The last leader may have written a promise, but not its record."""
+        if not isinstance(event, LeadershipChanged) or not event.is_leading:
+            return
+        under_way = {key: one.spec.under_way for key, one in self._records.items() if one.spec.under_way}
+        self._deadlines = dict.fromkeys(under_way, now + SETTLE_SECONDS)
+        at, known = self._cluster.placements, {uid for one in under_way.values() for unit in one.units for uid in unit}
+        victims = filter(None, (at.pod_with(uid) for uid in at.plans.victims if uid not in known))
+        units: dict[object, list[Pod]] = {}
+        for pod in sorted(victims, key=lambda pod: pod.key):
+            job = self._cluster.jobs.job_of(pod)
+            units.setdefault(pod.key if job.is_evicted_singly else job.key, []).append(pod)
+        self.decided(units.values(), now)
+
+    def decided(
+        self, units: Iterable[Sequence[Pod]], now: float, patience: float = SETTLE_SECONDS, *, is_awaited: bool = False
+    ) -> None:
+        """Take note that these running pods are to be evicted, those of a unit together.
+
+        If the eviction `is_awaited` by holds, even a single pod is followed without the brake.
+        """
+        by_job: dict[ObjectKey, list[Sequence[Pod]]] = {}
+        for unit in units:
+            if unit and (self._settings.brake or unit[1:] or is_awaited):
+                by_job.setdefault(brake.record_key(self._cluster, unit[0]), []).append(unit)
+        for key, own in by_job.items():
+            spec = self._counted(key) or EvictionRecordSpec(job=brake.job_reference(self._cluster, own[0][0]))
+            before = spec.under_way or DecidedEviction()
+            earlier = (unit for unit in before.units if self._running(unit))
+            added = (tuple(pod.metadata.uid for pod in unit) for unit in own)
+            is_new = self._settings.brake and brake.is_another_time(spec, (pod for unit in own for pod in unit))
+            under_way = DecidedEviction(
+                time=before.time if before.counts or (before.time and not is_new) else time_of(now),
+                units=tuple(dict.fromkeys((*earlier, *added))),
+                counts=before.counts or is_new,
+            )
+            self._set(key, replace(spec, under_way=under_way), now)
+            if not self._deadlines:
+                self._next_look = now + LOOK_SECONDS
+            self._deadlines[key] = now + patience
+
+    def permitted(self, stale: Iterable[StaleGang], now: float) -> tuple[StaleGang, ...]:
+        """Return those of the stale gangs that pass the last check, and the rest of gangs that are half evicted."""
+        found = [gang for gang in stale if self.passes(gang, now)]
+        if self._deadlines and self._next_look <= now:
+            self._next_look = now + LOOK_SECONDS
+            found += (gang for key in sorted(self._deadlines) for gang in self._look_at(key, now))
+        return tuple(found)
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:
+        """Return the decisions with the records that have changed in this call."""
+        if self._records and self._next_sweep <= now:
+            self._next_sweep = now + SWEEP_SECONDS
+            for key in [key for key, one in self._records.items() if brake.is_forgotten(one.spec, now)]:
+                self._set(key, self._records[key].spec, now)
+        if not self._changed and not self._notices:
+            return decisions
+        changed, notices, self._changed, self._notices = self._changed, self._notices, {}, []
+        return replace(
+            decisions,
+            eviction_records=tuple(filter(None, changed.values())),
+            expired_records=tuple(key for key, record in changed.items() if record is None),
+            notices=tuple(notices),
+        )
+
+    def note_readiness(self, group: JobKey, readiness: GangReadiness | None, now: float) -> None:
+        """Store whether a gang has been ready, or how often it was freed."""
+        key, jobs = brake.group_record_key(group), self._cluster.jobs
+        if (record := self._records.get(key)) is not None:
+            spec = record.spec
+        else:
+            members = jobs.members(job) if (job := jobs.get(group)) else ()
+            spec = EvictionRecordSpec(
+                job=brake.job_reference(self._cluster, members[0]) if members else OwnerReference()
+            )
+        self._set(key, replace(spec, readiness=readiness), now)
+        self._cluster.holds.wake(self._cluster.failed_starts.set_record(key, self._records.get(key)))
+
+    def passes(self, gang: StaleGang, now: float) -> bool:
+        """Whether the eviction passes the last check. If it does, it counts as decided."""
+        cluster, pod = self._cluster, gang.pods[0]
+        stranded = Stranded(cluster.jobs.job_of(pod), gang.pods, is_unready=gang.reason == NEVER_READY)
+        if why := eviction_refusal(cluster, stranded, self._settings, now):
+            self._notify(pod, REFUSED, f"{gang.message}; nobody is evicted: {why}")
+        else:
+            self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.reason == MOVED)
+        return not why
+
+    def _look_at(self, key: ObjectKey, now: float) -> Iterator[StaleGang]:
+        spec = self._counted(key)
+        if spec is None or spec.under_way is None:
+            del self._deadlines[key]
+            return
+        running = [pod for unit in spec.under_way.units for pod in self._running(unit)]
+        if any(self._cluster.placements.is_victim(pod.metadata.uid) for pod in running):
+            self._deadlines[key] = now + SETTLE_SECONDS
+        if running and now < self._deadlines[key]:
+            return
+        rest = {pod.key: pod for unit in spec.under_way.units for pod in self._left_over(unit)}
+        if not rest or not self.is_on:
+            del self._deadlines[key]
+            self._set(key, replace(spec, under_way=None), now)
+            return
+        self._deadlines[key] = now + RETRY_SECONDS
+        yield from self._finish(list(rest.values()), now)
+
+    def _finish(self, rest: Sequence[Pod], now: float) -> Iterator[StaleGang]:
+        """Yield as many as their budgets allow now; they do no work any more."""
+        job, refusals = self._cluster.jobs.job_of(rest[0]), budgets_left(self._cluster).refusals(rest)
+        message = f"the eviction of {job.key} has begun and was not completed"
+        pods = tuple(pod for pod in rest if pod.key not in refusals)
+        if why := eviction_refusal(self._cluster, Stranded(job, pods or rest, has_begun=True), self._settings, now):
+            self._notify(rest[0], REFUSED, f"{message}: {why}")
+        else:
+            yield StaleGang(job.key, pods, message)
+
+    def _counted(self, key: ObjectKey) -> EvictionRecordSpec | None:
+        """Return the record's spec, after counting an eviction that has begun."""
+        record = self._records.get(key)
+        if record is None or (eviction := record.spec.under_way) is None or not eviction.counts:
+            return None if record is None else record.spec
+        if not any(map(self._has_begun, eviction.units)):
+            return record.spec
+        spec = replace(brake.with_eviction(record.spec, eviction.time), under_way=replace(eviction, counts=False))
+        if spec.pauses and self._settings.brake:
+            message = f"{spec.job.kind} {spec.job.name} keeps being evicted, and is spared until {spec.spared_until}"
+            self._notices.append(EvictionNotice(key.namespace, spec.job, BRAKED, message))
+        self._set(key, spec, 0.0)
+        return self._records[key].spec
+
+    def _running(self, unit: Iterable[str]) -> list[Pod]:
+        return [pod for pod in map(self._cluster.placements.pod_with, unit) if pod and not pod.metadata.is_deleting]
+
+    def _has_begun(self, unit: Sequence[str]) -> bool:
+        """Whether a pod of the unit is terminating or gone. One that has ended by itself was not evicted."""
+        running, jobs = self._running(unit), self._cluster.jobs
+        if len(running) in {0, len(unit)}:
+            return not running
+        present = {pod.metadata.uid for pod in jobs.members(jobs.job_of(running[0])) if not pod.metadata.is_deleting}
+        return not present.issuperset(unit)
+
+    def _left_over(self, unit: Sequence[str]) -> list[Pod]:
+        running = self._running(unit)
+        if not running or not self._has_begun(unit):
+            return []
+        job = self._cluster.jobs.job_of(running[0])
+        if job.disruption is not DisruptionMode.MINIMUM:
+            return running
+        return below_minimum(self._cluster, job, running, self._cluster.jobs.tally(job).counts)
+
+    def _notify(self, pod: Pod, reason: str, message: str) -> None:
+        job = brake.job_reference(self._cluster, pod)
+        self._notices.append(EvictionNotice(pod.metadata.namespace, job, reason, message))
+
+    def _set(self, key: ObjectKey, spec: EvictionRecordSpec, now: float) -> None:
+        before = self._records.get(key)
+        if brake.is_forgotten(spec, now):
+            self._records.pop(key, None)
+            if before is not None and (_is_stored(before.spec) or before.metadata.uid):
+                self._changed[key] = None
+        elif before is None or before.spec != spec:
+            meta = ObjectMeta(name=key.name, namespace=key.namespace)
+            self._records[key] = EvictionRecord(meta, replace(spec, revision=spec.revision + 1))
+            if _is_stored(spec):
+                self._changed[key] = self._records[key]
+
+
+def _is_stored(spec: EvictionRecordSpec) -> bool:
+    return bool(spec.evictions or spec.readiness) or (
+        spec.under_way is not None and any(unit[1:] for unit in spec.under_way.units)
+    )

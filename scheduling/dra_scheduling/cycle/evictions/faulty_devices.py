@@ -1,0 +1,166 @@
+"""Evicts the pods whose devices have one of the listed taints, so that their controllers replace them."""
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import Decisions, StaleGang
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.slices import ResourceSlice
+from dra_scheduling.victims.eviction_backoff import Brake
+from dra_scheduling.victims.final_check import OnFaultyDevice, eviction_refusal
+from dra_scheduling.victims.mass_fault_guard import MANY_FAULTS, FaultWaves, added_at, listed_faults
+from dra_scheduling.victims.settings import EvictionSettings
+
+SETTLE_SECONDS = 3.0
+"""So old a taint must be: each node publishes its own, and the brake has to see whether others follow."""
+CALM_SECONDS = 60.0
+"""So long evictions wait after the brake is released, since false taints also go one by one."""
+CALMING = "many devices were faulty less than a minute ago"
+RETRY_SECONDS = 10.0
+"""A pod that is still there is evicted again after this time."""
+LOOK_SECONDS = 1.0
+LOOKS_PER_SECOND = 100
+"""Spared pods are judged again at most once in that time, and thousands of them less often."""
+
+
+class FaultState(Value, frozen=True):
+    """The fields of `FaultEvictions`, and its verdicts in `cluster.faults`, for recordings."""
+
+    changed: tuple[ObjectKey, ...] = ()
+    due: tuple[tuple[ObjectKey, float], ...] = ()
+    not_before: tuple[tuple[ObjectKey, float], ...] = ()
+    evicting: tuple[ObjectKey, ...] = ()
+    spared: tuple[tuple[ObjectKey, str], ...] = ()
+    next_look: float | None = None
+
+
+class FaultEvictions(LoopPart):
+    """Judges each faulty pod when it, a taint, or an object that may have spared it has changed."""
+
+    def __init__(
+        self, cluster: Cluster, settings: EvictionSettings, evictions: DecidedEvictions, state: FaultState
+    ) -> None:
+        self._cluster, self._faults, self._settings, self._evictions = cluster, cluster.faults, settings, evictions
+        self._changed = set(state.changed)
+        self._due, self._not_before = dict(state.due), dict(state.not_before)
+        self._revision, self._next_look = self._faults.revision, state.next_look
+        self._decided: list[StaleGang] = []
+        for key in state.evicting:
+            self._faults.judge(key, is_evicting=True)
+        for key, why in state.spared:
+            self._faults.judge(key, spared=why)
+        self._faults.watchers.append(self._touch)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the clocks and verdicts."""
+        state = FaultState(
+            changed=tuple(sorted(self._changed)),
+            due=tuple(sorted(self._due.items())),
+            not_before=tuple(sorted(self._not_before.items())),
+            evicting=tuple(sorted(self._faults.evicting)),
+            spared=tuple(sorted(self._faults.spared.items())),
+            next_look=self._next_look,
+        )
+        return {"faults": state}
+
+    def next_time(self) -> float | None:
+        """Return when a pod is to be judged next."""
+        times = (when for when in (self._next_look, *self._due.values()) if when is not None)
+        return 0.0 if self._changed else min(times, default=None)
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Judge anew after a change of leadership."""
+        if isinstance(event, LeadershipChanged):
+            for key in sorted(self._faults.pods):
+                self._faults.judge(key)
+            self._changed.update(self._faults.pods)
+            self._not_before.clear()
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Look again at spared pods after a change of taints, devices, a budget, an owner, or one of these pods."""
+        value, faults = change.value, self._faults
+        is_retainted, self._revision = self._revision != faults.revision, faults.revision
+        if not faults.spared or self._next_look is not None:
+            return
+        if isinstance(value, Pod | ResourceClaim | BindRequest):
+            may_matter = isinstance(value, Pod) and value.key in faults.spared
+        else:
+            may_matter = is_retainted or isinstance(value, ResourceSlice) or bool(value.metadata.namespace)
+        if may_matter:
+            self._next_look = change.now + max(LOOK_SECONDS, len(faults.spared) / LOOKS_PER_SECOND)
+
+    def update(self, now: float) -> None:
+        """Judge the pods that have changed or are due."""
+        if self._next_look is not None and self._next_look <= now:
+            self._next_look = None
+            self._changed.update(self._faults.spared)
+        keys = sorted(self._changed.union(key for key, when in self._due.items() if when <= now))
+        if not keys:
+            return
+        waves = FaultWaves(self._cluster, self._settings)
+        others = (self._cluster.pod(key) for key in sorted(self._faults.evicting.difference(keys)))
+        under_way = [pod for pod in others if pod is not None and not pod.metadata.is_deleting]
+        for key in keys:
+            self._due.pop(key, None)
+            pod = self._cluster.pod(key)
+            if pod is None or not self._is_listed(pod):
+                self._not_before.pop(key, None)
+                self._faults.judge(key)
+            elif pod.metadata.is_deleting:
+                self._faults.judge(key, is_evicting=key in self._faults.evicting)
+            elif self._judge(OnFaultyDevice(pod, waves, under_way), now):
+                under_way.append(pod)
+        self._changed.clear()
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
+        """Return the decisions with the evictions of this call."""
+        decided, self._decided = tuple(self._decided), []
+        return replace(decisions, stale=decisions.stale + decided) if decided else decisions
+
+    def _touch(self, key: ObjectKey) -> None:
+        self._changed.add(key)
+        if key not in self._faults.pods:
+            self._not_before.pop(key, None)
+
+    def _is_listed(self, pod: Pod) -> bool:
+        is_ours = pod.spec.scheduler_name in self._cluster.scheduler_names
+        return is_ours and bool(listed_faults(self._faults.of(pod), self._settings))
+
+    def _judge(self, eviction: OnFaultyDevice, now: float) -> bool:
+        """Evict the pod if it is time; return whether it passes the last check."""
+        cluster, pod, key = self._cluster, eviction.pod, eviction.pod.key
+        if why := eviction_refusal(cluster, eviction, self._settings, now):
+            self._not_before.pop(key, None)
+            self._faults.judge(key, spared=why)
+            if until := Brake(cluster, now).spared_until((pod,)):
+                self._due[key] = until
+            return False
+        faults = listed_faults(self._faults.of(pod), self._settings)
+        before = self._faults.spared.get(key, "")
+        if before.startswith(MANY_FAULTS):
+            self._not_before[key] = now + CALM_SECONDS
+        start = self._not_before.setdefault(key, min(now, max(map(added_at, faults))) + SETTLE_SECONDS)
+        if now < start and before.startswith((MANY_FAULTS, CALMING)):
+            self._faults.judge(key, spared=CALMING)
+            self._due[key] = start
+            return False
+        self._faults.judge(key, is_evicting=True)
+        if now >= start:
+            start = self._not_before[key] = now + RETRY_SECONDS
+            if not cluster.placements.is_victim(pod.metadata.uid):
+                self._evictions.decided(((pod,),), now, RETRY_SECONDS)
+                message = f"pod {pod.metadata.name} is evicted to be replaced: {faults[0]}"
+                self._decided.append(StaleGang(cluster.jobs.job_of(pod).key, (pod,), message, DEVICE_FAULT))
+        self._due[key] = start
+        return True

@@ -1,0 +1,223 @@
+"""The part of the loop that searches victims for a job that no node takes."""
+
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from functools import cached_property
+from math import inf
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.deadline import IsLate
+from dra_scheduling.basics.reasons import ClusterEvent, in_short
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.background.result_checks import as_victims
+from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions, DecidedState
+from dra_scheduling.cycle.evictions.promised_jobs import SHOWN_VICTIMS, PromisedJobs
+from dra_scheduling.cycle.evictions.search_pauses import PausedSearch, SearchPauses
+from dra_scheduling.cycle.messages import is_tied_to_plan
+from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.search_results import FoundVictims
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.state.assignments import Outcome, Refused, Unschedulable
+from dra_scheduling.victims.actions import FIRST_TURN, SearchResult, SearchTurn, find_victims, rights_of
+from dra_scheduling.victims.consolidation import Consolidate, may_move
+from dra_scheduling.victims.final_check import ForJob, eviction_refusal
+from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.rights import BEING_BOUND, Rights
+from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.victims.settings import EvictionMode, EvictionSettings
+from dra_scheduling.victims.units import FREE
+
+NEW_RIGHTS = ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.VICTIMS
+MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
+"""Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
+PROMISE_STEPS = 1_500
+"""The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
+FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchTurn, IsLate], SearchResult]
+
+
+class Preemption(LoopPart):
+    """Searches victims, and has their places promised."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        settings: EvictionSettings,
+        promises: PromisedJobs,
+        paused: Mapping[str, PausedSearch],
+        evictions: DecidedEvictions | None = None,
+        end_holds: Callable[[float], object] | None = None,
+    ) -> None:
+        self._end_holds = end_holds or promises.moves.expire
+        self._cluster, self.settings, self.promises = cluster, settings, promises
+        self._evictions = evictions or DecidedEvictions(cluster, settings, DecidedState())
+        self.pauses = SearchPauses(paused)
+        self._results: dict[Hashable, SearchResult] = {}
+
+    @cached_property
+    def occupants(self) -> Occupants:
+        """The possible victims; nothing is kept about them until the first search."""
+        return Occupants(self._cluster)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the paused searches."""
+        return {"paused_searches": self.pauses.state}
+
+    def begin(self) -> None:
+        """Forget the results of the last call of `decide`; within one call, equal pods share a search."""
+        self._results.clear()
+
+    def may_help(self, outcome: Refused) -> bool:
+        """Whether an eviction could help. This reads no pods in a cluster without queues, groups and priorities."""
+        cluster, jobs = self._cluster, self._cluster.jobs
+        lowest = min([cluster.placements.lowest_priority, *(one.value for one in jobs.priority_classes.values())])
+        job = jobs.job_of(outcome.pod)
+        return bool(
+            (cluster.queues or any(jobs) or job.priority > lowest)
+            and self.settings.mode is not EvictionMode.OFF
+            and outcome.wake & (RELEASED | ClusterEvent.DOMAINS)
+            and not is_tied_to_plan(outcome)
+            and (cluster.queues or self._has_cause(job))
+        )
+
+    def has_rights(self, preemptor: Preemptor, least: Amounts) -> bool:
+        """Whether a search could find victims, judged by queues and priorities. The job asks for `least` or more."""
+        cluster, job, occupants = self._cluster, preemptor.job, self.occupants
+        if self.settings.mode is EvictionMode.OFF or preemptor.never_preempts:
+            return False
+        occupants.refresh()
+        if self._outranks_anybody(job) or (cluster.queues and not self._is_above_share(job, least)):
+            found: Iterable[Rights] = rights_of(occupants, preemptor, self.settings)
+        elif cluster.queues and self.settings.consolidation and may_move(occupants, preemptor):
+            found = (Consolidate(occupants, preemptor),)
+        else:
+            return False
+        return any(
+            not one.refusal and (one.tiers or BEING_BOUND in one.verdicts.values()) and one.is_relevant for one in found
+        )
+
+    def search(
+        self, refused: Sequence[Refused], now: float, is_late: IsLate, find: FindVictims = find_victims
+    ) -> tuple[Sequence[Outcome], int]:
+        """Return the outcomes of a job's refused pods after a search for victims, and its steps."""
+        preemptor = preemptor_of(self._cluster, refused)
+        if preemptor is None:
+            return refused, 0
+        # The victim of a promise that has just ended may be chosen again, and must not have two places then.
+        self._end_holds(now)
+        result = self._result(preemptor, now, is_late, find)
+        if result.victims is not None:
+            if not result.victims.pods:
+                # Nothing else would wake a gang for which the search found a place that is free already.
+                self._cluster.holds.wake()
+            waiting = self.promises.make(preemptor.pods, result.victims, now, refused)
+            self.follow(result.victims, now)
+            return waiting, result.steps + PROMISE_STEPS
+        if result.retry_at < inf:
+            self.promises.retries[refused[0].pod.metadata.uid] = result.retry_at
+        if not result.message:
+            # A running gang may wait for the place of a pod that begins to terminate.
+            is_running = preemptor.job.key in self._cluster.reached_minimums
+            woken = [replace(one, wake=one.wake | ClusterEvent.VICTIMS) for one in refused] if is_running else refused
+            return woken, result.steps
+        told = [replace(one, message=f"{one.message}; {result.message}", wake=one.wake | MAY_EVICT) for one in refused]
+        return _as_delayed(told) if result.is_delayed else told, result.steps
+
+    def look_ahead(self, refused: Sequence[Refused], now: float, is_late: IsLate) -> FoundVictims | None:
+        """Return what `search` would find, None during a pause. Nothing is promised or remembered."""
+        preemptor = preemptor_of(self._cluster, refused)
+        if preemptor is None or self.pauses.is_paused(preemptor, now):
+            return None
+        occupants, turn = self.occupants, self.pauses.next_turn(preemptor, now)
+        return as_victims(occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, turn, is_late))
+
+    def checked(
+        self,
+        preemptor: Preemptor,
+        now: float,
+        is_late: IsLate,
+        turn: SearchTurn = FIRST_TURN,
+        find: FindVictims = find_victims,
+    ) -> SearchResult:
+        """Return the result of one search, with victims only if they may be evicted now."""
+        occupants = self.occupants
+        result = find(occupants, preemptor, self.settings, now, turn, is_late)
+        if (found := result.victims) is None:
+            idle, steps = idle_claims_in_the_way(self._cluster, preemptor)
+            message = "; ".join(filter(None, (result.message, idle)))
+            return replace(result, message=message, steps=result.steps + steps)
+        if why := eviction_refusal(self._cluster, ForJob(occupants, preemptor, found), self.settings, now):
+            return replace(result, victims=None, message=f"preemption: the victims were refused: {why}")
+        return (
+            result if self.settings.mode is EvictionMode.ON else replace(result, victims=None, message=_report(found))
+        )
+
+    def follow(self, found: Victims, now: float) -> None:
+        """Have the evictions counted and finished, once the cluster knows the victims as such."""
+        is_victim = self._cluster.placements.is_victim
+        paid = (unit.occupants for unit in found.units if unit.tier != FREE)
+        self._evictions.decided(([one.pod for one in unit if is_victim(one.uid)] for unit in paid), now)
+
+    def delayed(self, refused: Sequence[Refused], end: float) -> Sequence[Outcome]:
+        """Return the outcomes of a job that may not evict before `end` because of its failed binds."""
+        self.promises.retries[refused[0].pod.metadata.uid] = end
+        why = f"preemption: delayed until {time_of(end)}, because its binds keep failing"
+        return _as_delayed(replace(one, message=f"{one.message}; {why}") for one in refused)
+
+    def needless(self, refused: Sequence[Refused]) -> Sequence[Outcome]:
+        """Return the outcomes of a job that only waits for the devices of abandoned binds."""
+        why = "preemption: not needed, it fits once the devices of an abandoned bind are free"
+        return _as_delayed(replace(one, message=f"{one.message}; {why}", wake=one.wake | MAY_EVICT) for one in refused)
+
+    def _has_cause(self, job: Job) -> bool:
+        """Whether a search can say anything without queues: of lower pods, terminating ones, or idle claims."""
+        cluster = self._cluster
+        if cluster.claims.of_groups or job.key in cluster.reached_minimums:
+            return True
+        if job.is_gang and cluster.jobs.tally(job).bound:
+            return True
+        self.occupants.refresh()
+        return self._outranks_anybody(job)
+
+    def _outranks_anybody(self, job: Job) -> bool:
+        return any(one.priority < job.priority for one in self.occupants.standings)
+
+    def _is_above_share(self, job: Job, demand: Amounts) -> bool:
+        """Whether the job would take its queue above the fair share, as most waiting jobs do. It cannot reclaim."""
+        shares, held = self._cluster.shares.current().shares, self._cluster.charges.staying(job.queue)
+        wanted = (name for name, amount in demand.items() if amount and name in shares)
+        return any(held.get(name, 0) + demand[name] > shares[name].get(job.queue, 0) for name in wanted)
+
+    def _result(self, preemptor: Preemptor, now: float, is_late: IsLate, find: FindVictims) -> SearchResult:
+        if (last := self.pauses.last_result(preemptor, now)) is not None:
+            return last
+        key = (preemptor.signature, self._cluster.changes.end)
+        if key in self._results:
+            self.pauses.forget(preemptor.uid)
+            return replace(self._results[key], steps=0)
+        turn = self.pauses.next_turn(preemptor, now)
+        result = self.checked(preemptor, now, is_late, turn, find)
+        if result.victims is not None:
+            self.pauses.forget(preemptor.uid)
+            return result
+        self._results[key] = self.pauses.pause(preemptor, turn, result, now)
+        return self._results[key]
+
+
+def _as_delayed(refused: Iterable[Refused]) -> list[Refused]:
+    return [replace(one, is_delayed=True) if isinstance(one, Unschedulable) else one for one in refused]
+
+
+def _report(found: Victims) -> str:
+    nodes = in_short(sorted({one.node for one in found.assignments}), SHOWN_VICTIMS)
+    names = sorted(one.title for one in found.pods if not one.is_leaving)
+    if not found.pods:
+        return f"the search for victims found free room on {nodes}, but DRA_EVICTION is report"
+    if not names:
+        return f"it fits on {nodes} once terminating pods are gone"
+    victims = in_short(names, SHOWN_VICTIMS)
+    return f"it would fit on {nodes} by evicting {victims} ({found.reason}), but DRA_EVICTION is report"

@@ -1,0 +1,296 @@
+"""The life of promises in the loop: made, waited for, and replaced by a placement or withdrawn.
+
+The promises themselves are in the cluster, which also reads them from BindRequests.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, in_short
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import RELEASED, WAITING_FOR_VICTIMS, other_members
+from dra_scheduling.cycle.decisions import Decisions, decided
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.evictions.wasted_evictions import VainEvictions
+from dra_scheduling.cycle.gang_health.held_replacements import was_evicted
+from dra_scheduling.cycle.holds.held_moves import HeldMove, HeldMoves
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.reporter import CycleReporter
+from dra_scheduling.gangs.job_placement import may_ignore_room
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, Promise, Unschedulable, Waiting
+from dra_scheduling.state.planned_placements import as_promise
+from dra_scheduling.victims.occupants import OccupantState
+from dra_scheduling.victims.promises import expiry, has_lost_node, is_half_evicted, is_void, promised
+from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.wire import KubernetesObject
+
+SHOWN_VICTIMS = 5
+WRITE_SECONDS = 1.0
+# A place may become free elsewhere.
+MAY_FIT = RELEASED | ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.DOMAINS | ClusterEvent.CLAIMS
+MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
+"""For a job that is not short of cpu or the like. The end of another promise may still void its own."""
+
+
+class PromisedJobs(LoopPart):
+    """Gathers what happens to promises during one call of `decide`."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        pods: PendingPods,
+        reporter: CycleReporter,
+        moves: Iterable[HeldMove],
+        heirs: Iterable[str] = (),
+    ) -> None:
+        self._cluster, self._placements, self._pods, self._reporter = cluster, cluster.placements, pods, reporter
+        self.moves = HeldMoves(cluster, moves)
+        self._vain = VainEvictions(cluster, reporter)
+        self._vain.promised(one.assignment for one in cluster.placements.promised())
+        self._made: dict[str, Assignment] = {}
+        self._withdrawn: dict[str, Assignment] = {}
+        self._touched = {one.assignment.pod.metadata.uid for one in cluster.placements.promised()}
+        """The pods whose promises may have nothing left to wait for."""
+        self._heirs = set(heirs)
+        """The pods that await the victims of another job. Their places must not go back to the victims' owners."""
+        self.retries: dict[str, float] = {}
+        """By pod UID, when a pod has another turn even if nothing happens."""
+
+    @property
+    def has_released(self) -> bool:
+        """Whether a promise or a hold has ended, so that other pods may fit. The book of holds keeps this."""
+        return self._cluster.holds.has_freed
+
+    @has_released.setter
+    def has_released(self, is_released: bool) -> None:
+        if is_released:
+            self._cluster.holds.wake()
+        else:
+            self._cluster.holds.take_freed()
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the promises, and the places of the pods that they move."""
+        heirs = tuple(sorted(filter(self._placements.promise_of, self._heirs)))
+        return {"promises": self._placements.promised(), "moves": self.moves.state, "heirs": heirs}
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Follow victims, their claims and promised nodes."""
+        self.observe(change.value, change.now)
+        if change.is_removed:
+            value = change.value
+            pod = self._cluster.pod(value.pod_key) if isinstance(value, BindRequest) else value
+            self._vain.end_lost((pod.metadata.uid,) if isinstance(pod, Pod) else ())
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Take over the moves and promises of an earlier leader."""
+        if not isinstance(event, LeadershipChanged):
+            return
+        self._vain.forget_all()
+        if event.is_leading:
+            self.moves.rebuild()
+            promises = self._placements.promised()
+            self._vain.promised(one.assignment for one in promises)
+            self._touched = {one.assignment.pod.metadata.uid for one in promises}
+            evicted = {pod.metadata.uid for pod in self._placements.pods.values() if promises and was_evicted(pod)}
+            for one in (each.assignment for each in promises):
+                if one.promise and not evicted.isdisjoint(one.promise.awaited):
+                    self._heirs.add(one.pod.metadata.uid)
+
+    def observe(self, value: KubernetesObject, now: float) -> None:
+        """Give a turn at once to pods whose last victim or claim is gone, or whose node is lost."""
+        placements = self._placements
+        if isinstance(value, Node) and value.name not in self._cluster.nodes:
+            due = [one for one in placements.promised() if one.assignment.node == value.name]
+        elif isinstance(value, Node):
+            here = filter(None, map(placements.promise_of, placements.charges_on(value.name)))
+            due = [one for one in here if has_lost_node(self._cluster, one)]
+        elif placements.plans.is_awaiting and isinstance(value, Pod | ResourceClaim):
+            waiting = placements.plans.awaiting(value.metadata.uid if isinstance(value, Pod) else value.key)
+            due = [one for one in waiting if not placements.awaits_victims(one)]
+            self._touched.update(one.assignment.pod.metadata.uid for one in waiting)
+            if len(self._touched) > 2 * len(self._pods.queue):
+                # A replica that only stands by never ends any.
+                self._touched = set(filter(placements.promise_of, self._touched))
+        else:
+            return
+        for one in due:
+            self._pods.queue.retry_at(one.assignment.pod.metadata.uid, now)
+
+    def end_mere_waits(self, now: float) -> bool:
+        """Withdraw the promises that evicted nobody, once their places are free; return whether there were any.
+
+        Who gets such a promise depends on who happens to search first. The order of the queues is to give the place.
+        """
+        cluster, queue, ended = self._cluster, self._pods.queue, False
+        touched, self._touched = self._touched if cluster.queues else set(), set()
+        while touched:
+            if (promise := self._placements.promise_of(touched.pop())) is None:
+                continue
+            pod = promise.assignment.pod
+            pods = (pod, *other_members(cluster, pod))
+            held, uids = self.held_by(pods), {one.metadata.uid for one in pods}
+            touched -= uids
+            if len(queue) > len(pods) and self._pods.in_flight.isdisjoint(uids) and self._was_mere_wait(held):
+                self.withdraw(held)
+                queue.retry_at(pod.metadata.uid, now)
+                ended = True
+        return ended
+
+    def is_withdrawn(self, pod: Pod) -> bool:
+        """Whether the pod has lost a promise in this call, whose BindRequest is still there."""
+        return pod.metadata.uid in self._withdrawn
+
+    def _was_mere_wait(self, held: Sequence[Promise]) -> bool:
+        terms = [one.assignment.promise for one in held if one.assignment.promise]
+        if any(one.victims for one in terms) or not any(one.awaited for one in terms):
+            return False
+        if any(one.assignment.pod.metadata.uid in self._heirs for one in held):
+            return False
+        job = self._cluster.jobs.job_of(held[0].assignment.pod)
+        if job.is_gang and (tally := self._cluster.jobs.tally(job)).bound and not job.root.is_satisfied(tally.counts):
+            # Its running members would be stranded.
+            return False
+        return all(self._has_freed_claims(one) or not self._placements.awaits_victims(one) for one in held)
+
+    def _has_freed_claims(self, promise: Promise) -> bool:
+        """Whether the devices are free, which may be seen before the end of their pods."""
+        claims = filter(None, map(self._cluster.claims.get, promise.victim_claims))
+        return bool(promise.victim_claims) and all(one.status.allocation is None for one in claims)
+
+    def held_by(self, pods: Iterable[Pod]) -> list[Promise]:
+        """Return the promises of these pods."""
+        return [one for pod in pods if (one := self._placements.promise_of(pod.metadata.uid)) is not None]
+
+    def while_under_way(self, pods: Sequence[Pod], now: float) -> list[Outcome]:
+        """Return the outcomes of a job whose promises must not be replaced yet.
+
+        A placement would overtake their writes, or stop the binder in the middle of evicting a gang.
+        """
+        uids, held = [pod.metadata.uid for pod in pods], self.held_by(pods)
+        is_written = self._pods.in_flight.isdisjoint(uids) and self._made.keys().isdisjoint(uids)
+        if is_written and (not is_half_evicted(self._cluster, held) or is_void(self._cluster, held, now)):
+            return []
+        found = self._waiting(pods)
+        self.retries.update(dict.fromkeys(uids, now + WRITE_SECONDS))
+        return found
+
+    def valid(self, held: list[Promise], now: float) -> list[Promise]:
+        """Return the promises of a job, or withdraw them if they no longer hold."""
+        if held and is_void(self._cluster, held, now):
+            self.withdraw(held)
+            return []
+        return held
+
+    def in_promised_subgroups(self, pods: Sequence[Pod]) -> list[Pod]:
+        """Return the pods that may use the promised room. A smaller sibling would fit first, and waste victims."""
+        jobs = self._cluster.jobs
+        job = jobs.job_of(pods[0])
+        leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
+        return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
+
+    def after_turn(
+        self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float
+    ) -> Sequence[Outcome]:
+        """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""
+        if placed := [one for one in found if isinstance(one, Assignment)]:
+            self._vain.placed(held, placed, now)
+        elif any(map(self._placements.awaits_victims, held)):
+            return self._waiting(pods, found)
+        self.withdraw(held)
+        return found
+
+    def make(self, pods: Sequence[Pod], found: Victims, now: float, refused: Sequence[Outcome] = ()) -> list[Outcome]:
+        """Promise the victims' place to the job that was `refused` so, and return what its pods wait for."""
+        self._note_heirs(replace(found, pods=[one for one in found.pods if one.hold is None]))
+        found = self.clear_way(found, now)
+        for assignment in promised(self._cluster, found, expiry(found, now)):
+            self._vain.ended(assignment.pod.metadata.uid)
+            self._vain.promised((assignment,))
+            self._placements.promise(as_promise(assignment))
+            self._made[assignment.pod.metadata.uid] = assignment
+        return self._waiting(pods, refused)
+
+    def clear_way(self, found: Victims, now: float) -> Victims:
+        """End the holds and nominations among the victims, hold the places of moved ones, and return the pods."""
+        # Held places need no eviction. Those of a gang with running victims go with the first of these.
+        later = {one for unit in found.units if not all(each.hold for each in unit.occupants) for one in unit.occupants}
+        self._cluster.holds.end(*(one.hold for one in found.pods if one.hold is not None and one not in later))
+        found = replace(found, pods=[one for one in found.pods if one.hold is None])
+        self._reporter.evicting(found)
+        self._vain.evicting((one.uid for one in found.pods if not one.is_leaving), now)
+        displaced = self.held_by(one.pod for one in found.pods if one.standing.state is OccupantState.NOMINATED)
+        self.withdraw(displaced)
+        until = expiry(found, now)
+        self.moves.hold(HeldMove(uid, place, until) for uid, place in found.moves.items())
+        return found
+
+    def _note_heirs(self, found: Victims) -> None:
+        if len(self._heirs) > 2 * len(self._pods.queue):
+            self._heirs = set(filter(self._placements.promise_of, self._heirs))
+        uids = {one.pod.metadata.uid for one in found.assignments}
+        is_victim = self._placements.is_victim
+        if any(is_victim(one.uid) or was_evicted(one.pod) or one.uid in self._heirs for one in found.pods):
+            self._heirs |= uids
+        else:
+            self._heirs -= uids
+
+    def told(self, outcome: Outcome) -> Nominated | None:
+        """Return the condition of a pod that has a promise."""
+        if not isinstance(outcome, Waiting) or not (held := self.held_by((outcome.pod,))):
+            return None
+        node = held[0].assignment.node
+        return Nominated(
+            pod=outcome.pod, message=outcome.message, reasons=outcome.reasons, wake=outcome.wake, node=node
+        )
+
+    def added_to(self, decisions: Decisions) -> Decisions:
+        """Return the decisions with the promises of this call. All pods have been settled."""
+        while self.retries:
+            self._pods.queue.retry_at(*self.retries.popitem())
+        self._vain.end_lost()
+        if not self._made and not self._withdrawn:
+            return decisions
+        made, withdrawn, self._made, self._withdrawn = self._made, self._withdrawn, {}, {}
+        self._pods.in_flight.update(made)
+        replaced = {*made, *(one.pod.metadata.uid for one in decisions.assignments)}
+        return replace(
+            decisions,
+            promises=decided(*made.values()).bind_groups,
+            withdrawn_promises=tuple(one for uid, one in withdrawn.items() if uid not in replaced),
+        )
+
+    def withdraw(self, held: Iterable[Promise]) -> None:
+        """End the promises, and have their BindRequests deleted unless another decision replaces them."""
+        for one in held:
+            uid = one.assignment.pod.metadata.uid
+            self._vain.ended(uid)
+            self._cluster.holds.wake()
+            if self._placements.promise_of(uid) is not None:
+                self._cluster.forget(uid)
+            if self._made.pop(uid, None) is None:
+                self._withdrawn[uid] = one.assignment
+
+    def _waiting(self, pods: Sequence[Pod], refused: Sequence[Outcome] = ()) -> list[Outcome]:
+        held = {one.assignment.pod.metadata.uid: one.assignment for one in self.held_by(pods)}
+        terms = {uid: one.promise for uid, one in held.items() if one.promise is not None}
+        self.retries.update({uid: seconds_of(one.expires) for uid, one in terms.items()})
+        names = sorted(str(victim.key) for one in terms.values() for victim in one.victims)
+        awaited = "waiting for terminating pods to release their resources"
+        if names:
+            reason = next(iter(terms.values())).reason
+            awaited = f"waiting for the eviction of {in_short(names, SHOWN_VICTIMS)} ({reason})"
+        wakes = {one.wake if isinstance(one, Unschedulable) else MAY_FIT for one in refused} or {MAY_FIT}
+        wake = MAY_FIT_DEVICES if all(may_ignore_room(self._cluster, pods, one) for one in wakes) else MAY_FIT
+        found: list[Outcome] = []
+        for pod in pods:
+            own = held.get(pod.metadata.uid)
+            message = f"its gang is {awaited}" if own is None else f"nominated to node {own.node}, {awaited}"
+            reasons = (FoldedReason(reason=WAITING_FOR_VICTIMS, message=message, nodes=0),)
+            found.append(Waiting(pod=pod, message=message, reasons=reasons, wake=wake))
+        return found

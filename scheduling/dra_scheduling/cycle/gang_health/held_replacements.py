@@ -1,0 +1,409 @@
+"""Holds the places of a running gang for the pods that replace its members.
+
+A member that fails or is deleted leaves a hold at once, before its claims give up their devices. Whether the gang needs
+it is judged before each decision, so the order in which pods, owners and groups are seen does not matter.
+Where the replacement could not have that place, the gang is `wanting`, and `spare_search` moves the hold.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import charge_for, is_usable
+from dra_scheduling.cycle.decisions import Decisions
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.gangs.lost_places import former_of, found_place, has_bad_device, is_alive, is_doomed, left_place
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
+from dra_scheduling.model.workloads import ScalableObject
+from dra_scheduling.victims.promises import is_leaving
+
+DEFAULT_SECONDS = 60.0
+SLACK_SECONDS = 5.0
+"""The end of a hold moves by no less, or each member of a large gang would have all HoldSets written again."""
+EVICTED = frozenset({"EvictionByEvictionAPI", "PreemptionByScheduler"})
+
+
+class ReplacementsState(Value, frozen=True):
+    """The fields of `HeldReplacements`, for a snapshot."""
+
+    changed: tuple[JobKey, ...] = ()
+    evicted: tuple[str, ...] = ()
+    is_taking_over: bool = False
+    blocked: tuple[JobKey, ...] = ()
+    wanting: tuple[JobKey, ...] = ()
+    placeless: tuple[Hold, ...] = ()
+    faulty: tuple[ObjectKey, ...] = ()
+
+
+class HeldReplacements(LoopPart):
+    """Holds last `seconds` beyond the end of the gang's last lost member and its owner's back-off; 0 is for none."""
+
+    def __init__(self, cluster: Cluster, seconds: float, state: ReplacementsState, *, is_leading: bool) -> None:
+        self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
+        self._changed = set(state.changed)
+        self._evicted = set(state.evicted)
+        """The UIDs of the pods that this loop evicts as stale."""
+        self._is_leading, self._is_taking_over = is_leading, state.is_taking_over
+        self._now = 0.0
+        self._repairs = cluster.repairs
+        self._repairs.is_on, self._repairs.blocked = seconds > 0, set(state.blocked)
+        self.wanting = set(state.wanting)
+        """The gangs that need a spare."""
+        self._placeless: dict[JobKey, dict[str, Hold]] = {}
+        """By gang and member, the holds that are not in the book because nothing is left of their place."""
+        for hold in state.placeless:
+            self._lose_place(hold)
+        self._faulty = set(state.faulty)
+        """The pods whose faults have changed."""
+        cluster.faults.watchers.append(self._fault_changed)
+        cluster.jobs.group_watchers.append(self._touch)
+        self._book.end_watchers.append(self._ended)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return what is to be looked at; the holds are in the book."""
+        state = ReplacementsState(
+            changed=tuple(sorted(self._changed)),
+            evicted=tuple(sorted(self._evicted)),
+            is_taking_over=self._is_taking_over,
+            blocked=tuple(sorted(self._repairs.blocked)),
+            faulty=tuple(sorted(self._faulty)),
+            wanting=tuple(sorted(self.wanting)),
+            placeless=tuple(sorted(self._all_placeless(), key=lambda one: one.key)),
+        )
+        return {"replacements": state}
+
+    def advance(self, now: float) -> None:
+        """Take note of the time."""
+        self._now = now
+
+    def next_time(self) -> float | None:
+        """Return now if a gang with holds has changed."""
+        return 0.0 if self._changed or self._faulty else None
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Look at all gangs when this replica begins to lead."""
+        if isinstance(event, LeadershipChanged):
+            self._is_leading = self._is_taking_over = event.is_leading
+            self._placeless.clear()
+            self.wanting.clear()
+            self._repairs.blocked.clear()
+
+    def before_change(self, change: ObservedChange) -> ClusterEvent | None:
+        """Hold the place of a member that ends, or whose claim shows that first."""
+        before, value = change.before, change.value
+        if isinstance(before, Pod) and before.spec.node_name and isinstance(value, Pod):
+            is_gone = change.is_removed or value.metadata.uid != before.metadata.uid
+            if (is_gone or not is_alive(value)) and is_alive(before) and not has_completed(value):
+                self._lost(before, is_victim=not self._is_leading and was_evicted(value))
+            if is_gone:
+                self._evicted.discard(before.metadata.uid)
+        elif isinstance(before, ResourceClaim) and before.status.reserved_for and isinstance(value, ResourceClaim):
+            return self._claim_changed(before, None if change.is_removed else value)
+        elif isinstance(value, ScalableObject):
+            held = (one.beneficiary for one in (*self._book.of_kind(REPLACEMENT), *self._all_placeless()))
+            self._changed.update(JobKey(*one) for one in held if one.namespace == value.metadata.namespace)
+        return None
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Give up the members on a node that is gone, and look at the held devices again."""
+        if change.is_removed and isinstance(change.value, Node):
+            self._give_up(self._cluster.placements.pods_on(change.value.name))
+        if wake & (ClusterEvent.SLICES | ClusterEvent.NODE) and self._book.count_of(REPLACEMENT):
+            self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT))
+
+    def _give_up(self, pods: Iterable[Pod]) -> None:
+        """Treat those of these pods as lost that still run, but not for long."""
+        for pod in pods if self._is_leading else ():
+            if pod.spec.node_name and is_alive(pod) and self._is_given_up(pod):
+                self._lost(pod, is_victim=False, still_runs=True)
+
+    def stays(self, uid: str) -> None:
+        """Take note that a victim was not evicted after all."""
+        self._evicted.discard(uid)
+        self._changed.update(JobKey(*one.beneficiary) for one in self._book.of_kind(REPLACEMENT) if uid in one.awaited)
+
+    def reviewed(self, key: JobKey) -> list[Hold]:
+        """Return the holds that the gang needs as the cluster is now, with or without a place."""
+        self._review(key)
+        return self._holds_of(key)
+
+    def move(self, key: JobKey, spares: Sequence[Hold]) -> None:
+        """Let the gang's lost members have these places in place of those that they had."""
+        for hold in spares:
+            self._forget_placeless(hold)
+        self._book.put(*spares)
+        self._book.wake()
+        self.wanting.discard(key)
+        self._repairs.set_blocked(key, is_blocked=False)
+
+    def begin(self) -> None:
+        """End the holds that changed gangs do not need, and set the time of the others."""
+        if self._is_taking_over:
+            self._is_taking_over = False
+            self._take_over()
+        while self._changed:
+            self._review(self._changed.pop())
+
+    def update(self, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Give up the members that are about to be evicted for a fault."""
+        if self._faulty:
+            pods, self._faulty = list(filter(None, map(self._cluster.pod, sorted(self._faulty)))), set()
+            self._give_up(pods)
+            for job in filter(None, map(self._cluster.jobs.group_of, pods)):
+                self._touch(job.key)
+            self.begin()
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
+        """Let the holds of a stale gang go with it."""
+        jobs = self._cluster.jobs
+        for gang in (one for one in decisions.stale if one.reason != DEVICE_FAULT):
+            self._evicted.update(pod.metadata.uid for pod in gang.pods)
+            if (job := jobs.get(gang.job)) is not None:
+                leaves = {jobs.leaf_of(job, pod) for pod in gang.pods}
+                is_all = all(pod.metadata.uid in self._evicted for pod in jobs.placed(job))
+                ended = () if gang.preemptor else self._holds_of(gang.job)
+                self._end(one for one in ended if is_all or one.subgroup in leaves)
+        return decisions
+
+    def _claim_changed(self, before: ResourceClaim, after: ResourceClaim | None) -> ClusterEvent | None:
+        if after is not None and after.status.reserved_for == before.status.reserved_for:
+            return None
+        namespace, staying = before.metadata.namespace, set(() if after is None else after.status.reserved_for)
+        wake = None
+        for user in (one for one in before.status.reserved_for if one not in staying):
+            pod = self._cluster.pod(ObjectKey(namespace, user.name))
+            if pod is not None and pod.metadata.uid == user.uid and pod.spec.node_name and is_alive(pod):
+                self._lost(pod, is_victim=False)
+            if self._book.get(hold_key(REPLACEMENT, user.uid, namespace)) is not None:
+                # The devices stay taken, but the replacement may have them now.
+                wake = ClusterEvent.DEVICES
+        return wake
+
+    def _lost(self, pod: Pod, *, is_victim: bool, still_runs: bool = False) -> None:
+        job = self._cluster.jobs.group_of(pod)
+        if job is None:
+            return
+        if self._cluster.placements.is_victim(pod.metadata.uid):
+            self._evicting(job)
+        elif (hold := self._hold_for(job, pod)) is not None:
+            if hold.charge is None and not still_runs:
+                self._hold(replace(hold, charge=charge_for(self._cluster, pod)))
+        elif not is_victim and self._is_held_for(job, pod):
+            hold = left_place(self._cluster, job, pod)
+            # Until it terminates, the member pays itself.
+            self._hold(replace(hold, charge=None) if still_runs else hold)
+
+    def _evicting(self, job: Job) -> None:
+        """End the holds of a gang whose eviction has begun, unless it loses only surplus."""
+        if holds := self._holds_of(job.key):
+            tally, root = self._cluster.jobs.tally(job), self._cluster.jobs.whole(job).root
+            counts = tally.counts + Counter(one.subgroup for one in holds)
+            if root.lacking(counts - tally.victims) > root.lacking(counts):
+                self._end(holds)
+
+    def _is_held_for(self, job: Job, pod: Pod) -> bool:
+        cluster, uid = self._cluster, pod.metadata.uid
+        return (
+            self._seconds > 0
+            and job.is_gang
+            and pod.spec.scheduler_name in cluster.scheduler_names
+            and uid not in self._evicted
+            and not cluster.placements.is_victim(uid)
+            and self._hold_for(job, pod) is None
+            and pod.metadata.controller is not None
+        )
+
+    def _hold(self, hold: Hold) -> None:
+        self._put(replace(hold, until=self._end_of(hold)))
+        self._changed.add(JobKey(*hold.beneficiary))
+
+    def _put(self, hold: Hold) -> None:
+        if hold.id not in self._placeless.get(JobKey(*hold.beneficiary), ()) and self._has_place(hold):
+            self._book.put(hold)
+            return
+        if self._book.get(hold.key) is not None:
+            self._book.end(hold)
+        if self._is_leading:
+            self._lose_place(hold)
+
+    def _has_place(self, hold: Hold) -> bool:
+        cluster = self._cluster
+        stay = (uid for uid in hold.awaited if cluster.placements.takes_room(uid) and not is_leaving(cluster, uid))
+        return hold.pod is not None and is_usable(cluster, hold.node, hold.pod) and not any(stay)
+
+    def _ended(self, hold: Hold) -> None:
+        if hold.kind != REPLACEMENT or not self._is_leading:
+            return
+        key = JobKey(*hold.beneficiary)
+        if hold.pod is not None and not is_usable(self._cluster, hold.node, hold.pod):
+            self._lose_place(hold)
+        if key in self.wanting or key in self._placeless:
+            self._changed.add(key)
+
+    def _lose_place(self, hold: Hold) -> None:
+        self._placeless.setdefault(JobKey(*hold.beneficiary), {})[hold.id] = replace(hold, allocations={}, awaited=())
+
+    def _forget_placeless(self, hold: Hold) -> bool:
+        key = JobKey(*hold.beneficiary)
+        was_there = self._placeless.get(key, {}).pop(hold.id, None) is not None
+        if was_there and not self._placeless[key]:
+            del self._placeless[key]
+            self._changed.add(key)
+        return was_there
+
+    def _all_placeless(self) -> Iterator[Hold]:
+        return (one for some in self._placeless.values() for one in some.values())
+
+    def _end(self, holds: Iterable[Hold]) -> None:
+        self._book.end(*(one for one in list(holds) if not self._forget_placeless(one)))
+
+    def _is_given_up(self, pod: Pod) -> bool:
+        return pod.key in self._cluster.faults.evicting or is_doomed(self._cluster, pod)
+
+    def _take_over(self) -> None:
+        """Hold the places of members that were lost while nobody was leading, or just before a crash."""
+        cluster, jobs = self._cluster, self._cluster.jobs
+        self._changed.update(JobKey(*one.beneficiary) for one in self._book if one.beneficiary.kind != CONTROLLER)
+        for job in sorted((one for one in jobs if one.is_gang), key=lambda one: one.rank):
+            self._give_up(pod for pod, _ in jobs.places(job))
+            if job.root.is_satisfied(jobs.counts(job)) or jobs.tally(job).victims:
+                continue
+            lost = (pod for pod in jobs.members(job) if pod.spec.node_name and not is_alive(pod))
+            held = [pod for pod in lost if not has_completed(pod) and self._is_held_for(job, pod)]
+            runs = bool(jobs.tally(job).bound)
+            for pod in (one for one in held if not one.is_finished):
+                hold = left_place(cluster, job, pod)
+                # Nobody is evicted to make room on a bad device or a closed node.
+                if not was_evicted(pod) or (runs and (has_bad_device(cluster, hold) or not self._has_place(hold))):
+                    self._hold(hold)
+            if jobs.placed(job):
+                self._find_places(job, [pod for pod in held if pod.is_finished and not was_evicted(pod)])
+
+    def _find_places(self, job: Job, failed: Sequence[Pod]) -> None:
+        """Hold places for the latest failed members, whose own devices no object shows any more."""
+        jobs = self._cluster.jobs
+        held = (*self._book.held_for(job.key), *self._placeless.get(job.key, {}).values())
+        counts = jobs.counts(job) + Counter(one.subgroup for one in held)
+        minimum = {leaf.name: leaf.minimum for leaf in job.root.leaves()}
+        for pod in sorted(failed, key=lambda one: one.metadata.creation_timestamp, reverse=True):
+            leaf = jobs.leaf_of(job, pod)
+            if counts[leaf] < minimum.get(leaf, 0):
+                counts[leaf] += 1
+                if (hold := found_place(self._cluster, job, pod)) is None:
+                    self._lose_place(hold := left_place(self._cluster, job, pod))
+                self._hold(hold)
+
+    def _review(self, key: JobKey) -> None:
+        job, holds = self._cluster.jobs.get(key), self._holds_of(key)
+        if job is None or not self._repairs.is_under_repair(job):
+            self._repairs.blocked.discard(key)
+        self.wanting.discard(key)
+        if job is None:
+            self._end((*holds, *(one for one in self._book.held_for(key) if one.kind == MOVE)))
+            return
+        needed = {one.key: self._with_start(one) for one in self._needed(job, holds)} if holds else {}
+        self._end(one for one in holds if one.key not in needed)
+        # An owner that restarts all members creates the first new pod only when the last old one is gone.
+        until = max(map(self._end_of, needed.values()), default=0.0)
+        for hold in needed.values():
+            moved = replace(hold, until=until) if abs((hold.until or 0.0) - until) >= SLACK_SECONDS else hold
+            self._put(moved)
+        if key in self._placeless or any(has_bad_device(self._cluster, one) for one in needed.values()):
+            self.wanting.add(key)
+
+    def _needed(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:
+        """Yield the holds without which the gang could not have its minimum again, the latest losses first."""
+        jobs = self._cluster.jobs
+        root, tally = jobs.whole(job).root, jobs.tally(job)
+        counts = tally.counts + Counter(one.subgroup for one in self._book.held_for(job.key) if one.kind != REPLACEMENT)
+        formers = {one.key: former_of(self._cluster, one) for one in holds}
+        holds = [one for one in holds if not self._is_over(one, formers[one.key])]
+        # A member whose claim was the first to show its end still counts.
+        alive = (one for one in holds if (pod := formers[one.key]) and is_alive(pod) and not jobs.is_left_over(pod))
+        counts -= Counter(one.subgroup for one in alive)
+        if root.is_satisfied(counts):
+            return
+        minimum = {leaf.name: leaf.minimum for leaf in root.leaves()}
+        awaited = (
+            one
+            for one in holds
+            if one.pod and jobs.is_replaced(one.pod) and not ((pod := formers[one.key]) and has_completed(pod))
+        )
+        renamed: list[Hold] = []
+        latest_first = sorted(awaited, key=lambda one: (self._book.get(one.key) is None, -(one.since or self._now)))
+        for hold in self._within_replicas(job, latest_first):
+            if hold.subgroup not in minimum:
+                renamed.append(hold)
+            elif counts[hold.subgroup] < minimum[hold.subgroup]:
+                counts[hold.subgroup] += 1
+                yield hold
+        yield from renamed[: root.lacking(counts)]
+
+    def _is_over(self, hold: Hold, former: Pod | None) -> bool:
+        """Whether the time of a hold is up, or a member that was given up runs on after all."""
+        if hold.charge is None and former is not None and is_alive(former) and not self._is_given_up(former):
+            return True
+        return hold.until is not None and hold.until <= self._now
+
+    def _within_replicas(self, job: Job, holds: Sequence[Hold]) -> Iterator[Hold]:
+        """Leave out the holds of pods that an owner which was scaled down does not replace."""
+        jobs = self._cluster.jobs
+        scales = [jobs.wanted_pods(one.pod) if one.pod else None for one in holds]
+        lost = {one.id for one in holds}
+        staying = (pod for pod, _ in jobs.places(job) if pod.metadata.uid not in lost) if any(scales) else ()
+        taken = Counter(map(jobs.wanted_pods, staying))
+        for hold, scale in zip(holds, scales, strict=True):
+            taken[scale] += 1
+            if scale is None or taken[scale] <= scale[1]:
+                yield hold
+
+    def _with_start(self, hold: Hold) -> Hold:
+        is_just_free = hold.since is None and not self._cluster.placements.takes_room(hold.id)
+        return replace(hold, since=self._now) if is_just_free else hold
+
+    def _end_of(self, hold: Hold) -> float:
+        free, pod = hold.since, hold.pod
+        if hold.charge is None and hold.until is not None:
+            # A member that never begins to terminate must not keep a spare for ever.
+            return hold.until
+        if free is None:
+            former = former_of(self._cluster, hold)
+            # A pod that outlasts its grace period must not keep the other places for ever.
+            deadline = seconds_of(former.metadata.deletion_timestamp) if former else 0.0
+            free = min(deadline, self._now + LONGEST_WAIT_SECONDS) or self._now
+        return free + self._seconds + (self._cluster.jobs.replacement_seconds(pod) if pod else 0.0)
+
+    def _hold_for(self, job: Job, pod: Pod) -> Hold | None:
+        uid = pod.metadata.uid
+        return self._book.get(hold_key(REPLACEMENT, uid, job.key.namespace)) or self._placeless.get(job.key, {}).get(
+            uid
+        )
+
+    def _holds_of(self, key: JobKey) -> list[Hold]:
+        held = (one for one in self._book.held_for(key) if one.kind == REPLACEMENT)
+        return sorted((*held, *self._placeless.get(key, {}).values()), key=lambda one: one.key)
+
+    def _fault_changed(self, pod: ObjectKey) -> None:
+        if self._is_leading:
+            self._faulty.add(pod)
+
+    def _touch(self, key: JobKey) -> None:
+        if self._book.has_for(key) or key in self._placeless or key in self._repairs.blocked:
+            self._changed.add(key)
+
+
+def was_evicted(pod: Pod) -> bool:
+    """Whether the pod may be the victim of a decision that this replica has not made."""
+    return any(one.type == DISRUPTION_TARGET and one.reason in EVICTED for one in pod.status.conditions)

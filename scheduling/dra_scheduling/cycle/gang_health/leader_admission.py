@@ -1,0 +1,231 @@
+"""The part of the loop that lets a leader start only with room and quota for its whole group.
+
+Some controllers create most pods of a group only once a first one is placed or ready. Until then these are in the
+cluster as stand-ins, so the gang search, the search for victims and plans for new nodes take them for pending members.
+A stand-in that gets a place becomes a hold. All of this follows from the objects, and is made again after a restart.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Protocol, TypeVar
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.statement import EvictedAs
+from dra_scheduling.cycle.allocate import allocate_job, by_steps
+from dra_scheduling.cycle.decisions import BindGroup, Decisions
+from dra_scheduling.cycle.events import Event, LeadershipChanged, ObjectChanged, ObjectRemoved
+from dra_scheduling.cycle.holds.lent_holds import lent_to
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.pending.pending_pods import PendingPods
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.gangs.group_holds import hold_for, holds_of, needed_holds
+from dra_scheduling.gangs.job_placement import place_job
+from dra_scheduling.gangs.stand_ins import StandIn, active_members, stand_ins_of
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim, ResourceClaimTemplate
+from dra_scheduling.model.crds.holds import LEADER, Hold
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.state.assignments import Assignment, Promise
+
+CREATED_SECONDS = 300.0
+"""So long places stay held once all members exist. If these have not used them by then, they do not fit there."""
+
+
+class LeadersState(Value, frozen=True):
+    """The stand-ins by group, and the groups that are to be looked at, for a snapshot."""
+
+    stand_ins: tuple[tuple[JobKey, tuple[StandIn, ...]], ...] = ()
+    changed: tuple[JobKey, ...] = ()
+
+    @property
+    def objects(self) -> list[Pod | ResourceClaim]:
+        """What the cluster has besides the objects of the API."""
+        return [value for _, some in self.stand_ins for one in some for value in one.objects]
+
+
+class Leaders(LoopPart):
+    """Keeps the stand-ins and holds of all groups true to the cluster. `observe` is that of the loop."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        pods: PendingPods,
+        observe: Callable[[Event, float], None],
+        state: LeadersState,
+        *,
+        reporter: CycleReporter,
+        is_leading: bool,
+    ) -> None:
+        self._cluster, self._pods, self._observe, self._reporter = cluster, pods, observe, reporter
+        self._stand_ins = {key: {one.pod.key: one for one in some} for key, some in state.stand_ins}
+        self._changed = set(state.changed)
+        self._is_leading = is_leading
+        cluster.jobs.group_watchers.append(self._touch)
+        cluster.placements.pod_watchers.append(self._touch_member)
+        cluster.holds.end_watchers.append(lambda hold: self._touch_groups_of((hold,)))
+
+    @property
+    def stand_ins(self) -> int:
+        """How many there are. They wait in the queue, but are no pods to report."""
+        return sum(map(len, self._stand_ins.values()))
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Note the groups whose held node or whose claims may be different now."""
+        if isinstance(change.value, Node) and (wake or change.is_removed):
+            self._touch_groups_of(self._cluster.holds.on(change.value.name))
+        elif isinstance(change.value, ResourceClaimTemplate):
+            self._changed.update(key for key in self._stand_ins if key.namespace == change.value.metadata.namespace)
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Look at all groups when this replica begins to lead."""
+        if isinstance(event, LeadershipChanged):
+            self._is_leading = event.is_leading
+            self._changed.update(self._stand_ins, (job.key for job in self._cluster.jobs))
+            self._touch_groups_of(self._cluster.holds.of_kind(LEADER))
+
+    def next_time(self) -> float | None:
+        """Return now if a group with a leader has changed."""
+        if self._changed:
+            self._changed = set(filter(self._is_staged, self._changed))
+        return 0.0 if self._changed else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the stand-ins, which are among no objects."""
+        stand_ins = tuple((key, tuple(some.values())) for key, some in sorted(self._stand_ins.items()))
+        return {"leaders": LeadersState(stand_ins, tuple(sorted(filter(self._is_staged, self._changed))))}
+
+    def update(self, now: float) -> None:
+        """Bring the stand-ins and holds of changed groups up to date, before any job has its turn."""
+        if self.next_time() is None:
+            return
+        jobs = self._cluster.jobs
+        for key in sorted(self._changed, key=lambda key: (jobs.get(key) or Job(key=key)).rank):
+            try:
+                self._update(key, now)
+            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this group alone
+                self._reporter.failed(Phase.ALLOCATE, error, ())
+            self._changed.discard(key)
+
+    def settled(self, decisions: Decisions, now: float) -> Decisions:
+        """Return the decisions about real pods. The places of stand-ins are held from now on."""
+        if not self._stand_ins and not decisions.withdrawn_promises:
+            return decisions
+        self._hold([one for one in decisions.assignments if is_stand_in(one.pod)], now)
+        for one in (member for group in decisions.promises for member in group.members if is_stand_in(member.pod)):
+            self._pods.written(one.pod.metadata.uid)
+        return replace(
+            decisions,
+            bind_groups=_real_groups(decisions.bind_groups),
+            promises=_real_groups(decisions.promises),
+            withdrawn_promises=_real(decisions.withdrawn_promises),
+            conditions=_real(decisions.conditions),
+            releases=_real(decisions.releases),
+            node_claims=tuple(replace(one, nominated=_real(one.nominated)) for one in decisions.node_claims),
+        )
+
+    def _update(self, key: JobKey, now: float) -> None:
+        cluster, job, held = self._cluster, self._cluster.jobs.get(key), holds_of(self._cluster, key)
+        needed = None if job is None else needed_holds(cluster, job, held)
+        kept = {one.key for one in needed or ()}
+        cluster.holds.end(*(one for one in held if one.key not in kept))
+        if job is None or needed is not None:
+            self._set_stand_ins(key, (), now)
+        elif self._set_stand_ins(key, stand_ins_of(cluster, job), now):
+            self._catch_up(job, now)
+        if job is not None and needed and not cluster.jobs.later_members(job):
+            cluster.holds.put(*(replace(one, until=now + CREATED_SECONDS) for one in needed if one.until is None))
+
+    def _set_stand_ins(self, key: JobKey, wanted: Iterable[StandIn], now: float) -> bool:
+        """Let these be the group's stand-ins, and leave equal ones alone; return whether any is new."""
+        before, after = self._stand_ins.pop(key, {}), {one.pod.key: one for one in wanted}
+        if after:
+            self._stand_ins[key] = after
+        for one in before.values():
+            for value in reversed(one.objects) if after.get(one.pod.key) != one else ():
+                self._observe(ObjectRemoved(value), now)
+        new = [one for one in after.values() if before.get(one.pod.key) != one]
+        for value in (value for one in new for value in one.objects):
+            self._observe(ObjectChanged(value), now)
+        if before.keys() != after.keys() and (job := self._cluster.jobs.get(key)) is not None:
+            self._pods.queue.retry(self._cluster.jobs.members(job), now)
+        return bool(new)
+
+    def _catch_up(self, job: Job, now: float) -> None:
+        """Give new stand-ins what their leader has already, a place or a promise, before another job takes the room."""
+        cluster, pods = self._cluster, [one.pod for one in self._stand_ins[job.key].values()]
+        pending = list(filter(cluster.is_pending, active_members(cluster, job)))
+        promises = [one for pod in pending if (one := cluster.placements.promise_of(pod.metadata.uid))]
+        if not pending:
+            with lent_to(cluster, pods):
+                outcomes, _ = allocate_job(cluster, pods, by_steps())
+            self._hold([one for one in outcomes if isinstance(one, Assignment)], now)
+        elif promises:
+            for place in _beside_promised(cluster, promises, pods):
+                cluster.placements.promise(Promise(assignment=place))
+
+    def _hold(self, places: Sequence[Assignment], now: float) -> None:
+        """Replace placed stand-ins by holds. These come first, so that nothing is free in between."""
+        cluster, placed = self._cluster, {one.pod.key: one for one in places}
+        for key in sorted({member.job for one in places if (member := cluster.jobs.membership(one.pod))}):
+            known = self._stand_ins[key]
+            own = [placed[name] for name in known if name in placed]
+            # The group may have been deleted while a plan was being made.
+            if cluster.jobs.get(key) is not None:
+                cluster.holds.put(*[hold_for(cluster, one) for one in own])
+            for one in own:
+                self._pods.written(one.pod.metadata.uid)
+            self._set_stand_ins(key, (one for name, one in known.items() if name not in placed), now)
+
+    def _is_staged(self, key: JobKey) -> bool:
+        if key in self._stand_ins or holds_of(self._cluster, key):
+            return True
+        job = self._cluster.jobs.get(key)
+        return job is not None and bool(self._cluster.jobs.later_members(job))
+
+    def _touch(self, key: JobKey) -> None:
+        if self._is_leading:
+            self._changed.add(key)
+
+    def _touch_groups_of(self, holds: Iterable[Hold]) -> None:
+        self._changed.update(JobKey(*one.beneficiary) for one in holds if one.kind == LEADER)
+
+    def _touch_member(self, key: ObjectKey) -> None:
+        """Note a member that has lost its place or become a victim, which changes no pod."""
+        cluster = self._cluster
+        if (self._stand_ins or cluster.holds) and not cluster.journal.is_open:
+            pod = cluster.pod(key)
+            if membership := None if pod is None else cluster.jobs.membership(pod):
+                self._touch(membership.job)
+
+
+def _beside_promised(cluster: Cluster, promises: Sequence[Promise], pods: Sequence[Pod]) -> tuple[Assignment, ...]:
+    """Return the places of stand-ins once the promises of the real members are kept."""
+    victims = {uid for one in promises for uid in one.victims}
+    going = [pod for pod in cluster.placements.pods.values() if pod.metadata.uid in victims]
+    with cluster.statement() as trial:
+        for pod in going:
+            trial.evict(pod, EvictedAs.GONE)
+        for one in promises:
+            trial.assume(replace(one.assignment, promise=None))
+        return place_job(cluster, trial, pods, by_steps()).assignments
+
+
+class _AboutPod(Protocol):
+    @property
+    def pod(self) -> Pod: ...
+
+
+_Decision = TypeVar("_Decision", bound=_AboutPod)
+
+
+def _real(decisions: Iterable[_Decision]) -> tuple[_Decision, ...]:
+    return tuple(one for one in decisions if not is_stand_in(one.pod))
+
+
+def _real_groups(groups: Iterable[BindGroup]) -> tuple[BindGroup, ...]:
+    return tuple(replace(group, members=members) for group in groups if (members := _real(group.members)))

@@ -1,0 +1,234 @@
+"""Times gangs that have lost a member, and decides to evict them when their grace period is over."""
+
+import math
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from functools import partial
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.mappings import exchange
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.holds.held_moves import is_moving
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
+from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_message
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning.gangs.waiting_gangs import pending_members
+
+LOOK_SECONDS = 1.0
+"""A gang is counted at most this often, however many of its members change."""
+RETRY_SECONDS = 10.0
+"""Pods that are still there, for example because of a PodDisruptionBudget, are evicted again after this time."""
+LAUNCH_SECONDS = 1200.0
+"""So long a gang waits for new nodes, or for its owner to release a replacement. A Job backs off for 600 s at most."""
+AwaitsNode = Callable[[Pod, float], bool]
+
+
+class StaleState(Value, frozen=True):
+    """The fields of `StaleGangs`, for recordings."""
+
+    due: tuple[tuple[JobKey, float], ...] = ()
+    changed: tuple[tuple[JobKey, float], ...] = ()
+    since: tuple[tuple[JobKey, dict[str, float]], ...] = ()
+    completing: tuple[JobKey, ...] = ()
+    """Only read, from older recordings: `reached` has this now."""
+    reached: tuple[tuple[JobKey, ReachedMinimums], ...] = ()
+    held_back: tuple[tuple[JobKey, dict[str, float]], ...] = ()
+    is_leading: bool = False
+
+
+class StaleGangs(LoopPart):
+    """`grace` is for gangs that have none of their own; with None nothing is evicted. The loop keeps `now` current."""
+
+    def __init__(
+        self, cluster: Cluster, grace: float | None, state: StaleState, awaits_node: AwaitsNode | None
+    ) -> None:
+        self._awaits_node = awaits_node
+        self._cluster = cluster
+        self._grace = grace
+        self.now = 0.0
+        self._due = dict(state.due)
+        self._changed = dict(state.changed)
+        self._since = dict(state.since)
+        """By gang and part, since when its grace period runs."""
+        self._held_back = dict(state.held_back)
+        """By gang and part, since when its owner holds back a replacement."""
+        self._reached = cluster.reached_minimums
+        self._reached |= dict.fromkeys(state.completing, ReachedMinimums({"": 0}, ("",))) | dict(state.reached)
+        self._is_leading = state.is_leading
+        self._next = min(self._due.values(), default=math.inf)
+        self._touched_groups: set[JobKey] = set()
+        cluster.jobs.watchers.append(partial(self.touch, is_regrouped=True))
+        cluster.jobs.group_watchers.append(self._touched_groups.add)
+
+    @property
+    def state(self) -> StaleState:
+        """What another loop needs to go on."""
+        return StaleState(
+            due=tuple(self._due.items()),
+            changed=tuple(self._changed.items()),
+            since=tuple(self._since.items()),
+            reached=tuple(self._reached.items()),
+            held_back=tuple(self._held_back.items()),
+            is_leading=self._is_leading,
+        )
+
+    def next_time(self) -> float | None:
+        """Return when a gang is to be looked at next."""
+        return self._next if self._due else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the clocks."""
+        return {"stale": self.state}
+
+    def advance(self, now: float) -> None:
+        """Take note of the time."""
+        self.now = now
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Note a pod that is about to be removed, while its job is still known."""
+        if change.is_removed and isinstance(change.value, Pod):
+            self.touch((change.value,))
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Note a pod that is new or different, and forget a gang whose group has gone before its last pod."""
+        if not change.is_removed and isinstance(change.value, Pod):
+            self.touch((change.value,))
+        jobs = self._cluster.jobs
+        while self._touched_groups:
+            key = self._touched_groups.pop()
+            if not self._is_leading and jobs.get(key) is None:
+                # A standby never looks.
+                self._due.pop(key, None)
+                self._changed.pop(key, None)
+            if key in self._reached and key not in self._due and jobs.get(key) is None and not jobs.size(Job(key=key)):
+                del self._reached[key]
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Take over when the leadership changes."""
+        if isinstance(event, LeadershipChanged):
+            self.take_over(is_leading=event.is_leading)
+
+    def touch(self, pods: Sequence[Pod], *, is_regrouped: bool = False) -> None:
+        """Note that these pods or their jobs have changed, or that the pods are about to be removed."""
+        jobs, noted = self._cluster.jobs, set[JobKey]()
+        for pod in pods:
+            job = jobs.group_of(pod) if pod.spec.node_name or self._held_back or self._since else None
+            if job is None or self._grace_of(job) == math.inf:
+                continue
+            if pod.spec.node_name or job.key in self._held_back or job.key in self._since:
+                self._changed[job.key] = self.now
+                self._look_by(job.key, self.now + LOOK_SECONDS)
+            # A start or a completion may be over before the next look.
+            if self._is_leading and pod.spec.node_name and job.key not in noted and self._is_news(job, pod):
+                noted.add(job.key)
+                # Pods that become a gang while they run were not placed by its minimum.
+                self._note_reached(
+                    replace(job, may_grow=True) if is_regrouped and job.key not in self._reached else job
+                )
+
+    def take_over(self, *, is_leading: bool = True) -> None:
+        """Continue from what the last leader has noted in the conditions of PodGroups."""
+        self._is_leading = is_leading
+        self._reached.clear()
+        self._held_back.clear()
+        self._since.clear()
+        # What a standby noted is overdue, and would evict a gang before its repair has had a turn.
+        self._due.clear()
+        self._changed.clear()
+        self._next = math.inf
+        jobs = self._cluster.jobs
+        for job in (one for one in jobs if is_leading and self._grace_of(one) < math.inf):
+            if self._note_reached(job) is not None:
+                self._look_by(job.key, self.now + LOOK_SECONDS)
+                self._changed[job.key] = self.now
+                if since := noted_since(jobs, job):
+                    self._since[job.key] = since
+
+    def decide(self) -> tuple[StaleGang, ...]:
+        """Return the gangs and subgroups whose time is up."""
+        if self.now < self._next:
+            return ()
+        due = sorted(key for key, when in self._due.items() if when <= self.now)
+        found = tuple(one for key in due for one in self._look_at(key))
+        self._next = min(self._due.values(), default=math.inf)
+        return found
+
+    def _grace_of(self, job: Job) -> float:
+        return math.inf if self._grace is None or not job.is_gang else grace_of(job, self._grace)
+
+    def _look_by(self, key: JobKey, when: float) -> None:
+        self._due[key] = min(self._due.get(key, math.inf), when)
+        self._next = min(self._next, when)
+
+    def _is_news(self, job: Job, pod: Pod) -> bool:
+        known = self._reached.get(job.key)
+        jobs = self._cluster.jobs
+        if known is None:
+            return not (pod.is_finished or pod.metadata.is_deleting or jobs.is_left_over(pod))
+        return has_completed(pod) and not jobs.is_left_over(pod) and jobs.leaf_of(job, pod) not in known.completed
+
+    def _note_reached(self, job: Job) -> ReachedMinimums | None:
+        reached = reached_minimums(self._cluster.jobs, job, self._reached.get(job.key))
+        exchange(self._reached, job.key, reached)
+        return reached
+
+    def _look_at(self, key: JobKey) -> Iterator[StaleGang]:
+        del self._due[key]
+        cluster, changed = self._cluster, self._changed.pop(key, self.now)
+        before, held_back = self._since.pop(key, {}), self._held_back.pop(key, {})
+        job = cluster.jobs.get(key)
+        if job is None or (grace := self._grace_of(job)) == math.inf or (reached := self._note_reached(job)) is None:
+            self._reached.pop(key, None)
+            return
+        losses = Losses(cluster.jobs, job, reached)
+        placed = cluster.jobs.placed(job) if losses.parts else []
+        if not placed or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in placed):
+            return
+        awaited = self._awaited(
+            key, losses, before, {part: held_back.get(part, changed) for part in losses.held_back()}
+        )
+        since = {part: before.get(part, changed) for part in losses.parts if part not in awaited}
+        if not since:
+            return
+        self._since[key] = since
+        ends = {part: start + grace for part, start in since.items()}
+        self._look_by(key, min(end if end > self.now else self.now + RETRY_SECONDS for end in ends.values()))
+        # A part is spared if members that are being bound, or that wait for victims or new nodes, will complete it.
+        coming = [pod for pod in placed if not pod.spec.node_name]
+        coming += (pod for pod in cluster.jobs.members(job) if cluster.placements.promise_of(pod.metadata.uid))
+        coming += self._planned(job, {part for part, end in ends.items() if self.now < end + LAUNCH_SECONDS})
+        for part in () if is_moving(cluster, key) else sorted(ends.keys() - losses.completed_by(coming)):
+            if ends[part] <= self.now:
+                pods = losses.parts[part]
+                message = f"{stale_message(cluster.jobs, job, part, pods)}, and its grace period of {grace:g}s is over"
+                yield StaleGang(key, tuple(pods), message)
+
+    def _awaited(self, key: JobKey, losses: Losses, stale: Container[str], held_back: dict[str, float]) -> set[str]:
+        """Return the parts whose replacements are on their way, and look again when that ends by itself."""
+        if held_back:
+            self._held_back[key] = held_back
+        ends = {part: since + LAUNCH_SECONDS for part, since in held_back.items() if self.now < since + LAUNCH_SECONDS}
+        gone = (seconds_of(pod.metadata.deletion_timestamp) for pod in losses.terminating(self.now))
+        for end in (*ends.values(), *gone):
+            self._look_by(key, end)
+        return ends.keys() | losses.being_replaced(self.now, stale)
+
+    def _planned(self, job: Job, parts: set[str]) -> Iterator[Pod]:
+        """Yield the pending members of parts with a node on its way. A plan has places for a whole minimum or none."""
+        if self._awaits_node is None:
+            return
+        cluster = self._cluster
+        pending = [pod for pod in pending_members(cluster, job) if not cluster.placements.takes_room(pod.metadata.uid)]
+        for group in (one for one in job.root.walk() if one.name in parts):
+            leaves = {leaf.name for leaf in group.leaves()}
+            pods = [pod for pod in pending if cluster.jobs.leaf_of(job, pod) in leaves]
+            if any(self._awaits_node(pod, self.now) for pod in pods):
+                yield from pods

@@ -1,0 +1,1 @@
+"""Room and devices that are kept from other pods: reservations, held places and cool-downs."""

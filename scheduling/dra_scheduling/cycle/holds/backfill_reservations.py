@@ -1,0 +1,408 @@
+"""Reserves room for jobs that have waited long, as in EASY backfilling. Nobody is evicted for a reservation.
+
+After each change that matters, the first job of each line is reviewed: it gets the room that will be free soonest.
+A reservation that no review renews ends, so none can leak.
+"""
+
+import heapq
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from enum import Enum, auto
+from itertools import count
+from math import inf
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.charges.queue_sums import QueueSums
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import other_members
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.holds.overdue_jobs import OverdueLines, RefusedPod
+from dra_scheduling.cycle.holds.reservation_holds import holds_for, is_more_open
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.crds.holds import COOLDOWN, ReservationTerms
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Node, Pod, claim_keys
+from dra_scheduling.state.assignments import Nominated, Outcome, OutOfBudget, Unschedulable
+from dra_scheduling.victims.occupants import Occupants
+from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
+from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTimes
+
+DEFAULT_WAIT = 900.0
+MOST_RESERVATIONS = 8
+PATIENCE = 12 * 3_600.0
+"""If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""
+RELEASE_SECONDS = 120.0
+"""For so long a review waits for the devices of a pod that has ended."""
+REVIEW_STEPS = 20_000
+"""A review that has taken more goes on later."""
+JOB_STEPS = 100
+STEPS_A_SECOND, BURST_SECONDS = 10_000, 5.0
+"""Reviews get about a tenth of the time at most."""
+_CHANGES_NODES = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES
+_FREES = ClusterEvent.ROOM | ClusterEvent.DEVICES
+
+
+class ReservingJob(Value, frozen=True, kw_only=True):
+    """What is remembered of a reservation beside its holds. `pod` is the UID of the pod that was first in line."""
+
+    job: JobKey
+    pod: str
+    progress: float
+    """When an awaited pod last ended, or the nodes were chosen."""
+    counted: dict[str, int] = msgspec.field(default_factory=dict)
+    """The pods by node that the rules have confirmed. While counting proposes the same, they are not asked again."""
+    releasing: tuple[ObjectKey, ...] = ()
+    """The claims of the pods that have left its nodes since the last review."""
+    released: float = 0.0
+
+
+class ReserveState(Value, frozen=True, kw_only=True):
+    """Everything that is remembered, for a snapshot."""
+
+    refused: tuple[RefusedPod, ...] = ()
+    jobs: tuple[ReservingJob, ...] = ()
+    staying: tuple[str, ...] = ()
+    called: dict[str, bool] = msgspec.field(default_factory=dict)
+    due: float | None = None
+    busy_until: float = 0.0
+
+
+class _Review(Enum):
+    RESERVED = auto()
+    WAITS = auto()
+    """The job is about to start, or the room that it needs is reserved for an earlier one. It stays first in line."""
+    CANNOT = auto()
+
+
+class _Round(msgspec.Struct):
+    """The reviews at one time, and the nodes that they have `taken`, each with the queue of its job."""
+
+    now: float
+    steps: int = 0
+    taken: dict[str, str] = {}
+    kept: set[JobKey] = set()
+
+
+class Reservations(LoopPart):
+    """Makes, moves and ends the holds of reservations. With negative `seconds` it only ends those that it finds."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        queue: SchedulingQueue,
+        occupants: Callable[[], Occupants],
+        seconds: float,
+        state: ReserveState,
+        *,
+        reporter: CycleReporter,
+    ) -> None:
+        self._cluster, self._book, self._reserved = cluster, cluster.holds, cluster.reservations
+        self._queue, self._occupants, self._reporter, self._is_on = queue, occupants, reporter, seconds >= 0
+        self._lines = OverdueLines(cluster, seconds, state.refused)
+        self._jobs = {one.job: one for one in state.jobs}
+        self._staying = frozenset(state.staying)
+        """The UIDs of the pods that a reservation has awaited in vain."""
+        self._called = dict(state.called)
+        """By UID, the pods that were given a turn because their room seems free, and whether they were refused.
+
+        Each gets one such turn, or the refusals of two jobs would have each other reviewed without end.
+        """
+        self._due = inf if state.due is None else state.due
+        self._busy_until = state.busy_until
+        cluster.jobs.watchers.append(self._regrouped)
+        cluster.jobs.time_watchers.append(self._retimed)
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the lines, and what is known of the reservations beside their holds."""
+        state = ReserveState(
+            refused=tuple(one for _, one in sorted(self._lines.pods.items())),
+            jobs=tuple(one for _, one in sorted(self._jobs.items())),
+            staying=tuple(sorted(self._staying)),
+            called=dict(self._called),
+            due=None if self._due == inf else self._due,
+            busy_until=self._busy_until,
+        )
+        return {"reserve": state}
+
+    def advance(self, now: float) -> None:
+        """Let the rules know the time, from which they tell whether a pod ends in time."""
+        self._reserved.now = now
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Take the reservations from the book again after another replica may have changed them."""
+        if isinstance(event, LeadershipChanged) and not event.is_leading:
+            self._jobs.clear()
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Follow the pods on reserved nodes."""
+        pod = change.before
+        if not self._jobs or not isinstance(pod, Pod) or not isinstance(change.value, Pod):
+            return
+        hold = self._reserved.on(pod.spec.node_name or change.value.spec.node_name)
+        if hold is None or hold.reservation is None or (job := self._jobs.get(JobKey(*hold.beneficiary))) is None:
+            return
+        self._due = 0.0
+        if (change.is_removed or change.value.is_finished) and not pod.is_finished:
+            claims = (*claim_keys(pod).values(), *(one.key for one in self._cluster.claims.special_claims_of(pod)))
+            progress = change.now if pod.metadata.uid in hold.reservation.awaited else job.progress
+            self._jobs[job.job] = replace(job, progress=progress, releasing=job.releasing + claims, released=change.now)
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:
+        """Note whether a review is due."""
+        if not self._lines.pods:
+            return
+        if isinstance(pod := change.value, Pod) and (change.is_removed or not self._cluster.is_pending(pod)):
+            self._drop(pod.metadata.uid)
+        if wake & _CHANGES_NODES or (change.is_removed and isinstance(change.value, Node)):
+            self._doubt()
+        elif wake & _FREES and (self._jobs or self._called):
+            self._due = 0.0
+
+    def note(self, outcome: Outcome | Nominated, now: float) -> None:
+        """Follow what a pod is told. Only a pod that gets neither a place, nor victims, nor a new node may reserve."""
+        uid = outcome.pod.metadata.uid
+        if isinstance(outcome, Unschedulable) and self._is_on:
+            if self._lines.refused(outcome.pod, now) or self._called.get(uid) is False:
+                self._due = 0.0
+            if uid in self._called:
+                self._called[uid] = True
+        elif self._lines.pods and not isinstance(outcome, OutOfBudget):
+            self._drop(uid)
+
+    def before_turn(self, pod: Pod, now: float) -> None:
+        """Let the next in line reserve as soon as a job has started, before later jobs take the room that is free."""
+        if not self._lines.pods and not self._reserved.terms:
+            return
+        if self._due <= now:
+            own = self._lines.pods.get(pod.metadata.uid)
+            if own is None or own.turn is None or self._lines.first(own.line) is not own:
+                self.update(now)
+        if self._reserved.terms and self._cluster.queues:
+            # The shares are not to be read during a trial.
+            self._reserved.closed_to(pod)
+
+    def next_time(self) -> float | None:
+        """Return when a pod has waited long enough, or a review is due."""
+        due = 0.0 if self._reserved.terms.keys() - self._jobs.keys() else self._due
+        joins = self._lines.next_time()
+        first = min(max(due, self._busy_until), inf if joins is None else joins)
+        return None if first == inf else first
+
+    def update(self, now: float) -> None:
+        """Review the first job of each line, if anything has changed and reviews have not taken too much time."""
+        if not self._lines.pods and not self._reserved.terms and self._due == inf:
+            return
+        self._adopt(now)
+        if self._lines.advance(now):
+            self._due = 0.0
+        if now < max(self._due, self._busy_until):
+            return
+        self._due, current = inf, _Round(now)
+        self._staying = frozenset(filter(self._cluster.placements.takes_room, self._staying))
+        self._called = {uid: was_refused for uid, was_refused in self._called.items() if uid in self._lines.pods}
+        with self._reserved.waived():
+            is_complete = self._review_lines(current)
+        if not is_complete or self._jobs.keys() - current.kept:
+            self._due = 0.0
+        if is_complete:
+            self._end(self._jobs.keys() - current.kept)
+        self._busy_until = max(self._busy_until, now - BURST_SECONDS) + current.steps / STEPS_A_SECOND
+
+    def _adopt(self, now: float) -> None:
+        """Take over the reservations of an earlier leader, whose jobs have waited long enough already."""
+        for key in sorted(JobKey(*one) for one in self._reserved.terms.keys() - self._jobs.keys()):
+            group, lone = self._cluster.jobs.get(key), self._cluster.pod(ObjectKey(key.namespace, key.name))
+            members = self._cluster.jobs.members(group) if group else [lone] if lone else []
+            pods = list(filter(self._cluster.is_pending, members)) if self._is_on else []
+            for pod in pods:
+                self._lines.drop(pod.metadata.uid)
+                self._lines.refused(pod, now, is_due=True)
+            self._jobs[key], self._due = ReservingJob(job=key, pod="", progress=now), 0.0
+
+    def _drop(self, uid: str) -> None:
+        self._called.pop(uid, None)
+        if self._lines.drop(uid):
+            self._due = 0.0
+            self._end([key for key, one in self._jobs.items() if one.pod == uid])
+
+    def _regrouped(self, pods: Iterable[Pod]) -> None:
+        if self._lines.pods and any(pod.metadata.uid in self._lines.pods for pod in pods):
+            self._doubt()
+
+    def _retimed(self, pods: Iterable[Pod]) -> None:
+        if self._jobs and any(self._reserved.on(pod.spec.node_name) for pod in pods):
+            self._due = 0.0
+
+    def _doubt(self) -> None:
+        """Have the rules asked again at the next review."""
+        self._jobs = {key: replace(one, counted={}) for key, one in self._jobs.items()}
+        self._due = 0.0
+
+    def _review_lines(self, current: _Round) -> bool:
+        """Review the first jobs in the order in which they are served; return whether the steps sufficed."""
+        heap = sorted(map(self._ordered, self._lines.firsts()))
+        current.steps += len(heap)
+        failed_steps = 0
+        while heap and len(current.kept) < MOST_RESERVATIONS:
+            if failed_steps > REVIEW_STEPS:
+                return False
+            *_, first, pod = heapq.heappop(heap)
+            pods, before = (pod, *other_members(self._cluster, pod)), current.steps
+            current.steps += JOB_STEPS + len(pods)
+            try:
+                review = self._review(first, pods, current)
+            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+                self._reporter.failed(Phase.ALLOCATE, error, (pod,))
+                review = _Review.CANNOT
+            if review is _Review.CANNOT:
+                failed_steps += current.steps - before
+                self._lines.pause((one.metadata.uid for one in pods), current.now)
+                self._called.pop(first.uid, None)
+                if following := self._lines.first(first.line):
+                    heapq.heappush(heap, self._ordered(following))
+        return True
+
+    def _ordered(self, one: RefusedPod) -> tuple[int, tuple[object, ...], str, RefusedPod, Pod]:
+        pod = self._cluster.placements.pods[one.pod]
+        rank = self._reserved.rank_of(self._cluster.jobs.job_of(pod), pod)
+        return rank, one.turn[1:] if one.turn else (), one.uid, one, pod
+
+    def _review(self, first: RefusedPod, pods: Sequence[Pod], current: _Round) -> _Review:
+        cluster, now = self._cluster, current.now
+        refusals = [Unschedulable(pod=pod, message="", reasons=(), wake=ClusterEvent.NOTHING) for pod in pods]
+        job = cluster.jobs.job_of(pods[0])
+        if job.key in current.kept:
+            return _Review.WAITS
+        if (preemptor := preemptor_of(cluster, refusals)) is None:
+            return _Review.CANNOT
+        if (known := self._jobs.get(job.key)) is not None:
+            if now < (until := self._awaits_devices_until(known)):
+                return self._keep(job.key, current, until)
+            if self._give_up_on_pods(known, first, now) is _Review.CANNOT:
+                return _Review.CANNOT
+        times = RoomTimes(self._occupants(), preemptor, now, self._staying, first.since)
+        try:
+            return self._choose(first, preemptor, times, current)
+        finally:
+            current.steps += times.steps
+
+    def _choose(self, first: RefusedPod, preemptor: Preemptor, times: RoomTimes, current: _Round) -> _Review:
+        job, pod = preemptor.job, preemptor.pods[0]
+        if any(queue == job.queue and node in times.nodes for node, queue in current.taken.items()):
+            return _Review.WAITS
+        closed = self._closed(first, preemptor, current)
+        counted = times.counted(closed)
+        if not counted:
+            return _Review.WAITS if closed and times.counted() else _Review.CANNOT
+        known, (best, _) = self._jobs.get(job.key), counted[0]
+        is_free = best.time == -inf
+        limits = self._cluster.limits
+        has_quota = not limits.has_ceiling(pod) or limits.has_room(pod, self._reserved.demand_of(job, pod), QueueSums())
+        if is_free and not has_quota:
+            return _Review.CANNOT
+        if not is_free:
+            self._called.pop(first.uid, None)
+        elif not self._called.get(first.uid):
+            # Its turn costs less than a trial, and usually ends the matter.
+            self._call(first.uid, pod, current.now)
+            return self._keep(job.key, current, current.now + OVERDUE_SECONDS) if known else _Review.WAITS
+        if known and known.counted == best.pods and has_quota and not is_free:
+            found: FreeRoom | None = best
+        else:
+            # A job that its queue's limit keeps waiting is not worth a search.
+            found = times.soonest(counted, may_search=has_quota)
+        return _Review.CANNOT if found is None else self._reserve(first, preemptor, found, current)
+
+    def _call(self, uid: str, pod: Pod, now: float) -> None:
+        self._called[uid] = False
+        self._queue.retry((pod,), now)
+
+    def _closed(self, first: RefusedPod, preemptor: Preemptor, current: _Round) -> set[str]:
+        """Return the nodes of the reservations that the job does not displace."""
+        closed = set(current.taken)
+        for key, other in self._jobs.items():
+            terms, holder = self._reserved.terms.get(key), self._lines.pods.get(other.pod)
+            is_behind = holder is not None and holder.line == first.line
+            if terms is None or key == preemptor.job.key or is_behind:
+                continue
+            if not self._reserved.outranks(preemptor.job, preemptor.pods[0], terms):
+                closed.update(one.node for one in self._reserved.holds_of(key))
+        return closed
+
+    def _awaits_devices_until(self, job: ReservingJob) -> float:
+        """Return until when the devices of pods that have left are waited for. They would seem taken for good."""
+        claims = filter(None, map(self._cluster.claims.get, job.releasing))
+        released = job.released + RELEASE_SECONDS if any(one.status.allocation for one in claims) else 0.0
+        own = {one.node for one in self._reserved.holds_of(job.job)}
+        return max([released, *(one.until or 0.0 for one in self._book.of_kind(COOLDOWN) if one.node in own)])
+
+    def _lapses_at(self, job: ReservingJob, first: RefusedPod) -> float:
+        terms = self._reserved.terms.get(job.job)
+        start = max(job.progress, (terms and terms.lent_until) or 0.0)
+        return start + max(PATIENCE, job.progress - first.since)
+
+    def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
+        """Count the awaited pods as staying once the patience with them has run out."""
+        if now < self._lapses_at(job, first):
+            return None
+        rooms = filter(None, (one.reservation for one in self._reserved.holds_of(job.job)))
+        awaited = {uid for room in rooms for uid in room.awaited if self._cluster.placements.takes_room(uid)}
+        self._staying |= awaited
+        self._jobs[job.job] = replace(job, progress=now)
+        return None if awaited else _Review.CANNOT
+
+    def _keep(self, key: JobKey, current: _Round, until: float) -> _Review:
+        current.kept.add(key)
+        current.taken |= {
+            one.node: one.reservation.terms.queue for one in self._reserved.holds_of(key) if one.reservation
+        }
+        self._due = min(self._due, until)
+        return _Review.RESERVED
+
+    def _reserve(self, first: RefusedPod, preemptor: Preemptor, room: FreeRoom, current: _Round) -> _Review:
+        key, now = preemptor.job.key, current.now
+        before = {one.node: one for one in self._reserved.holds_of(key)}
+        displaced = {one.beneficiary for one in filter(None, map(self._reserved.on, room.pods))} - {key}
+        self._end(JobKey(*one) for one in displaced)
+        former, terms = self._reserved.terms.get(key), self._terms(preemptor, room)
+        self._book.end(*(one for node, one in before.items() if node not in room.pods))
+        holds = holds_for(key, room, terms, before)
+        self._book.put(*(one for one in holds if one != before.get(one.node)))
+        if former is not None and is_more_open(terms, former):
+            self._book.wake(ClusterEvent.NODE)
+        known, is_moved = self._jobs.get(key), before.keys() != room.pods.keys()
+        progress = now if known is None or is_moved else known.progress
+        counted = dict(room.pods) if room.is_counted else {}
+        job = self._jobs[key] = ReservingJob(job=key, pod=first.uid, progress=progress, counted=counted)
+        if is_moved:
+            self._queue.retry(preemptor.pods[:1], now)
+        is_ahead = terms.lent_until is not None and now < terms.lent_until
+        again = (terms.lent_until if is_ahead and terms.lent_until else now) + OVERDUE_SECONDS + 1
+        return self._keep(key, current, min(again, self._lapses_at(job, first)))
+
+    def _terms(self, preemptor: Preemptor, room: FreeRoom) -> ReservationTerms:
+        job = preemptor.job
+        used = {terms.number for key, terms in self._reserved.terms.items() if key != job.key}
+        own = self._reserved.terms.get(job.key)
+        # Without a trial, the job is as it was.
+        demand = own.demand if own and not room.assignments else self._reserved.demand_of(job, preemptor.pods[0])
+        ends = [one.time for some in room.awaited.values() for one in some if abs(one.time) < inf]
+        return ReservationTerms(
+            number=own.number if own and own.number not in used else next(n for n in count() if n not in used),
+            queue=job.queue,
+            priority=job.priority,
+            demand=dict(demand),
+            lent_until=max(ends, default=None),
+            is_end_known=room.time < inf,
+        )
+
+    def _end(self, keys: Iterable[JobKey]) -> None:
+        for key in sorted(keys):
+            self._jobs.pop(key, None)
+            self._book.end(*self._reserved.holds_of(key))

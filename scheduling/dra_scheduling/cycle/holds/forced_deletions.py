@@ -1,0 +1,255 @@
+"""Keeps the devices of force-deleted pods taken until their cool-down ends.
+
+kubelet reports that a pod's containers have stopped before it removes the pod. A pod that vanishes without that report
+may still be running, although the claim controller deallocates its claims at once.
+
+Pods and claims have separate watches. If a claim is seen to drop a pod that may be running, its devices are held until
+the pod's own events show which kind of deletion it was. Even its Binding and its start may be among those.
+"""
+
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.devices.ledger import Holder, Source, held_by, holder_of
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimConsumerReference
+from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, hold_key
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.held_room import source_of
+
+
+class PodCooldown(Value, frozen=True, kw_only=True):
+    """A pod that may run `until` then (seconds since 1970), with the allocations of the claims that dropped it."""
+
+    uid: str
+    pod: ObjectKey
+    node: str
+    until: float
+    is_gone: bool = False
+    group: str = ""
+    allocations: dict[Holder, AllocationResult] = {}  # noqa: RUF012  msgspec copies it
+
+    def source(self, holder: Holder) -> Source:
+        """Return the entry of the ledger for one of the allocations."""
+        return source_of(_hold_of(self), holder)
+
+
+_ByNode = tuple[dict[str, PodCooldown], dict[str, ClusterEvent]]
+"""The cool-down that ends next on each node, and what its end changes there."""
+
+
+class CooldownHolds(LoopPart):
+    """Makes the holds of pods in cool-down. Methods that change them return which pods should be tried again."""
+
+    __slots__ = ("_book", "_by_node", "_cluster", "_seconds")
+
+    def __init__(self, cluster: Cluster, seconds: float, state: tuple[PodCooldown, ...] = ()) -> None:
+        self._cluster, self._book = cluster, cluster.holds
+        self._seconds = seconds
+        self._by_node: _ByNode | None = None
+        self._book.watchers.append(self._hold_changed)
+        for one in state:
+            self._hold(one)
+
+    @property
+    def state(self) -> tuple[PodCooldown, ...]:
+        """The state from which another one can be made, in the order in which the cool-downs end."""
+        return tuple(sorted(map(_cooldown_of, self._book.of_kind(COOLDOWN)), key=lambda one: one.until))
+
+    @property
+    def sources(self) -> dict[Source, str]:
+        """The entries of the ledger that end with a cool-down, each with the node of its pod."""
+        return {source_of(one, name): one.node for one in self._book.of_kind(COOLDOWN) for name in one.allocations}
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the cool-downs."""
+        return {"forced_deletions": self.state}
+
+    def before_change(self, change: ObservedChange) -> ClusterEvent | None:
+        """Hold the devices of a pod before its claim gives them up."""
+        if change.is_removed:
+            return self.replacing(change.value, None, change.now)
+        return None if change.before is None else self.replacing(change.before, change.value, change.now)
+
+    def members_of(self, group: ObjectKey) -> list[PodCooldown]:
+        """Return the pods in cool-down that name this PodGroup of Kubernetes."""
+        return [one for one in self.state if ObjectKey(one.pod.namespace, one.group) == group]
+
+    def replacing(self, before: object, after: object, now: float) -> ClusterEvent:
+        """Observe a change of an object before the cluster does; None stands for no object."""
+        if self._seconds and isinstance(before, ResourceClaim):
+            return self._claim_changed(before, after if isinstance(after, ResourceClaim) else None, now)
+        if self._seconds and isinstance(before, BindRequest):
+            return self._request_changed(before, after if isinstance(after, BindRequest) else None, now)
+        if not self._seconds or not isinstance(before, Pod):
+            return ClusterEvent.NOTHING
+        uid = before.metadata.uid
+        if not isinstance(after, Pod) or after.metadata.uid != uid:
+            return self._pod_removed(before, now)
+        return self._release(uid) if self._book and after.is_finished else ClusterEvent.NOTHING
+
+    def explained(self, outcome: Outcome) -> Outcome:
+        """Return the outcome with the next cool-down that ends on a node where the pod lacks free devices."""
+        if not self._book or not isinstance(outcome, Unschedulable) or not outcome.wake & ClusterEvent.DEVICES:
+            return outcome
+        by_node, changes = self._by_node = self._by_node or self._first_by_node()
+        if not changes:
+            return outcome
+        helping = nodes_that_may_help(self._cluster, outcome.pod, changes)
+        node = next((name for name in helping if name in self._cluster.nodes), None)
+        if node is None:
+            return outcome
+        first = by_node[node]
+        remark = f"devices on node {node} are in cool-down until {time_of(first.until)}: {_why(first.pod)}"
+        return replace(outcome, message=f"{outcome.message}; {remark}")
+
+    def _first_by_node(self) -> _ByNode:
+        first: dict[str, PodCooldown] = {}
+        for one in self.state:
+            if one.is_gone and one.allocations:
+                first.setdefault(one.node, one)
+        return first, dict.fromkeys(first, ClusterEvent.DEVICES)
+
+    def _pod_removed(self, pod: Pod, now: float) -> ClusterEvent:
+        if not pod.has_claims or not pod.has_running_containers:
+            return self._release(pod.metadata.uid)
+        known = self._get(pod.metadata.uid)
+        allocations = {} if known is None else known.allocations
+        return self._hold(replace(self._started(pod, pod.spec.node_name, now), is_gone=True, allocations=allocations))
+
+    def _claim_changed(self, before: ResourceClaim, after: ResourceClaim | None, now: float) -> ClusterEvent:
+        allocation, wake = before.status.allocation, ClusterEvent.NOTHING
+        if allocation is None:
+            return wake
+        staying = {user.uid for user in after.status.reserved_for} if after is not None else ()
+        for user in before.status.reserved_for:
+            if user.uid in staying:
+                continue
+            for one in self._of_user(user, ObjectKey(before.metadata.namespace, user.name), now):
+                wake |= self._hold(replace(one, allocations={**one.allocations, holder_of(before): allocation}))
+        if self._book and (after is None or after.status.allocation != allocation):
+            self._detach_shares(holder_of(before), allocation)
+        return wake
+
+    def _detach_shares(self, holder: Holder, allocation: AllocationResult) -> None:
+        """Give the shares of an allocation that has ended a holder of their own.
+
+        The claim's next allocation may have the same share ids, and the ledger would count the two as one.
+        """
+        if not held_by(holder, allocation).shares:
+            return
+        users = sorted(map(_cooldown_of, self._book.of_holder(COOLDOWN, holder)), key=lambda one: one.until)
+        for one in users:
+            allocations = dict(one.allocations)
+            allocations[f"{holder} of {users[0].uid}"] = allocations.pop(holder)
+            self._hold(replace(one, allocations=allocations))
+
+    def _request_changed(self, before: BindRequest, after: BindRequest | None, now: float) -> ClusterEvent:
+        """Follow the bind of a pod that is not seen bound."""
+        pod = self._cluster.pod(before.pod_key)
+        if pod is None or pod.spec.node_name or pod.metadata.uid != before.pod_uid:
+            return ClusterEvent.NOTHING
+        if after is not None:
+            # The claim has dropped the pod because the bind was undone.
+            return self._release(before.pod_uid) if after.phase == FAILED else ClusterEvent.NOTHING
+        has_devices = before.spec.resource_claim_allocations or before.spec.extended_resource_claim_allocation
+        if before.phase != SUCCEEDED or not has_devices:
+            return ClusterEvent.NOTHING
+        # It is collected with its pod, and nothing else says that the pod was bound.
+        return self._hold(self._get(before.pod_uid) or self._started(pod, before.spec.selected_node, now))
+
+    def _of_user(self, user: ResourceClaimConsumerReference, key: ObjectKey, now: float) -> list[PodCooldown]:
+        """Return the cool-downs of a claim's pod or group, with new ones for the pods that may be running."""
+        cluster = self._cluster
+        if user.is_group:
+            known = self.members_of(key)
+            pods = [cluster.pod(one) for one in sorted(cluster.jobs.kubernetes.members_of(key))]
+        else:
+            known = [held] if (held := self._get(user.uid)) else []
+            pods = [pod] if (pod := cluster.pod(key)) and pod.metadata.uid == user.uid else []
+        new = (one for one in pods if one and not one.is_finished and self._get(one.metadata.uid) is None)
+        return [*known, *(self._started(one, node, now) for one in new if (node := self._node_of(one)))]
+
+    def _node_of(self, pod: Pod) -> str:
+        """Return where the pod is bound, or may be by now."""
+        requests = (one for one in self._cluster.placements.living(pod) if not one.metadata.is_deleting)
+        return pod.spec.node_name or next((one.spec.selected_node for one in requests), "")
+
+    def _started(self, pod: Pod, node: str, now: float) -> PodCooldown:
+        group = pod.spec.scheduling_group.pod_group_name
+        return PodCooldown(uid=pod.metadata.uid, pod=pod.key, node=node, until=now + self._seconds, group=group)
+
+    def _get(self, uid: str) -> PodCooldown | None:
+        hold = self._book.get(hold_key(COOLDOWN, uid))
+        return None if hold is None else _cooldown_of(hold)
+
+    def _hold(self, one: PodCooldown) -> ClusterEvent:
+        self._book.put(_hold_of(one))
+        # Nothing is free yet, but the pods that wait for these devices get another message.
+        return ClusterEvent.DEVICES if one.is_gone and one.allocations else ClusterEvent.NOTHING
+
+    def _release(self, uid: str) -> ClusterEvent:
+        if (hold := self._book.get(hold_key(COOLDOWN, uid))) is None:
+            return ClusterEvent.NOTHING
+        self._book.end(hold)
+        return self._book.take_freed()
+
+    def _hold_changed(self, before: Hold | None, now: Hold | None) -> None:
+        if (hold := before or now) is not None and hold.kind == COOLDOWN:
+            self._by_node = None
+
+
+class ForcedDeletions(CooldownHolds):
+    """Cool-downs with their own clock, for a cluster without a loop. In a loop, `HoldEnds` ends them."""
+
+    __slots__ = ()
+
+    def advance(self, now: float) -> ClusterEvent:
+        """Free the devices whose cool-down is over, with all other holds whose time is up."""
+        if not self._book:
+            return ClusterEvent.NOTHING
+        self._book.expire(now)
+        return self._book.take_freed()
+
+    def next_time(self) -> float | None:
+        """Return when the next hold ends, None if there is none."""
+        return self._book.next_time()
+
+
+def _why(pod: ObjectKey) -> str:
+    return f"pod {pod} was deleted while its containers were running"
+
+
+def _hold_of(one: PodCooldown) -> Hold:
+    """Return the entry of the book. It has no reason as long as the pod may yet end in the usual way."""
+    return Hold(
+        kind=COOLDOWN,
+        id=one.uid,
+        node=one.node,
+        reason=f"because {_why(one.pod)}" if one.is_gone else "",
+        until=one.until,
+        allocations=one.allocations,
+        former_pod=one.pod,
+        former_group=one.group,
+    )
+
+
+def _cooldown_of(hold: Hold) -> PodCooldown:
+    return PodCooldown(
+        uid=hold.id,
+        pod=hold.former_pod or ObjectKey("", ""),
+        node=hold.node,
+        until=hold.until or 0.0,
+        is_gone=bool(hold.reason),
+        group=hold.former_group,
+        allocations=hold.allocations,
+    )

@@ -1,0 +1,131 @@
+"""Holds the place that consolidation found for a moved pod, until its controller has replaced it."""
+
+from collections.abc import Iterable, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.times import seconds_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import charge_for, controller_of, place_hold
+from dra_scheduling.cycle.holds.lent_holds import places_for, take_back
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.jobs.members.membership import GroupSource
+from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.crds.holds import MOVE, Beneficiary, Hold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.eviction_backoff import is_being_evicted
+from dra_scheduling.victims.promises import is_leaving
+from dra_scheduling.victims.search.trials import Trials
+
+GANG_MOVE = "for the move of"
+"""How the reason of a hold begins if `gang_moves` has made it. No promise stands behind such a hold."""
+
+
+class HeldMove(Value, frozen=True):
+    """The `place` for the replacement of the pod with the UID `victim`; `until` is in seconds since 1970."""
+
+    victim: str
+    place: Assignment
+    until: float
+
+
+class HeldMoves:
+    """Makes the holds of moves."""
+
+    def __init__(self, cluster: Cluster, state: Iterable[HeldMove] = ()) -> None:
+        self._cluster, self._book = cluster, cluster.holds
+        known = {one.id for one in self._book.of_kind(MOVE)}
+        self.hold(one for one in state if one.victim not in known)
+
+    @property
+    def state(self) -> tuple[HeldMove, ...]:
+        """The moves in short; their devices are in the book."""
+        return tuple(map(_move_of, sorted(self._book.of_kind(MOVE), key=lambda one: one.key)))
+
+    def next_time(self) -> float | None:
+        """Return when the first hold ends by itself."""
+        return min((one.until for one in self.state), default=None)
+
+    def hold(self, moves: Iterable[HeldMove]) -> None:
+        """Keep these places from other pods."""
+        self._book.put(*map(self._hold_of, moves))
+
+    def lend(self, pods: Sequence[Pod]) -> list[Hold]:
+        """Free the places that are held for these pods, and return them for `take_back` after the pods' turn."""
+        lent = list(places_for(self._cluster, pods).values())
+        self._book.lift(lent)
+        return lent
+
+    def take_back(self, moves: Sequence[Hold], pods: Sequence[Pod]) -> bool:
+        """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
+        return take_back(self._cluster, moves, pods)
+
+    def expire(self, now: float) -> bool:
+        """Free the places whose time is up or whose victims stay after all; return whether there were any.
+
+        This is for a cluster without a loop. In a loop, `HoldEnds` does it.
+        """
+        moves = self._book.of_kind(MOVE)
+        self._book.end(*needless_moves(self._cluster))
+        self._book.expire(now)
+        return len(self._book.of_kind(MOVE)) < len(moves)
+
+    def rebuild(self) -> None:
+        """Find the places again for the victims of promises that another process made."""
+        cluster, known = self._cluster, {one.victim for one in self.state}
+        for terms in (one.assignment.promise for one in cluster.placements.promised()):
+            if terms is None or not terms.destinations:
+                continue
+            uids = {one.uid for one in terms.victims} - known
+            pods = [pod for one in terms.victims if (pod := cluster.pod(one.key)) and pod.metadata.uid in uids]
+            with cluster.statement() as statement:
+                places = Trials(cluster, statement, (), SearchBudget()).move((), pods, terms.destinations)
+            self.hold(HeldMove(uid, place, seconds_of(terms.expires)) for uid, place in places.items())
+
+    def _hold_of(self, move: HeldMove) -> Hold:
+        """Return the hold for the victim's group, whose controllers may be made anew, else for its controller."""
+        cluster, jobs, pod = self._cluster, self._cluster.jobs, move.place.pod
+        hold = place_hold(
+            MOVE,
+            move.victim,
+            move.place,
+            beneficiary=controller_of(pod),
+            reason=f"for the replacement of pod {pod.key}",
+            until=move.until,
+        )
+        victim = cluster.placements.pod_with(move.victim)
+        if victim is None:
+            return hold
+        until = move.until + jobs.replacement_seconds(victim)
+        hold = replace(hold, charge=charge_for(cluster, victim), until=until, former_pod=victim.key)
+        job, member = jobs.job_of(victim), jobs.membership(victim)
+        if member is None or member.source is GroupSource.MEMORY or member.job != job.key:
+            return hold
+        return replace(hold, beneficiary=Beneficiary(*job.key), subgroup=jobs.leaf_of(job, victim))
+
+
+def needless_moves(cluster: Cluster) -> list[Hold]:
+    """Return the holds of moves whose victims stay after all."""
+    moves = cluster.holds.of_kind(MOVE)
+    running = [one for one in moves if cluster.placements.takes_room(one.id) and not is_leaving(cluster, one.id)]
+    gangs = {one.beneficiary for one in running if _is_of_gang(one) and one.former_pod is not None}
+    # A part of a gang's places is of no use.
+    staying = {one for one in gangs if not is_being_evicted(cluster, JobKey(*one))}
+    of_gangs = (one for one in moves if one.beneficiary in staying and _is_of_gang(one)) if staying else ()
+    return [*(one for one in running if not _is_of_gang(one)), *of_gangs]
+
+
+def is_moving(cluster: Cluster, gang: JobKey) -> bool:
+    """Whether new places are held for a gang that could not be repaired where it ran."""
+    return any(map(_is_of_gang, cluster.holds.held_for(gang)))
+
+
+def _is_of_gang(hold: Hold) -> bool:
+    return hold.kind == MOVE and hold.reason.startswith(GANG_MOVE)
+
+
+def _move_of(hold: Hold) -> HeldMove:
+    place = Assignment(pod=hold.pod or Pod(ObjectMeta()), node=hold.node, of_node=hold.of_node)
+    return HeldMove(hold.id, place, hold.until or 0.0)

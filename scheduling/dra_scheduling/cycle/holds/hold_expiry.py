@@ -1,0 +1,66 @@
+"""The book of holds as a part of the loop: its expiry, its wake-up, its snapshot, and who writes its objects."""
+
+from collections.abc import Iterable, Mapping
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import is_usable
+from dra_scheduling.cycle.events import Event, LeadershipChanged
+from dra_scheduling.cycle.holds.held_moves import needless_moves
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.pods import Node
+
+
+class HoldEnds(LoopPart):
+    """Comes last among the parts, so that it wakes pods for the holds that the others have ended."""
+
+    def __init__(self, cluster: Cluster, state: Iterable[Hold] | None = None, *, is_writing: bool = False) -> None:
+        """With a `state`, the holds are these rather than those of the HoldSets, which may be behind."""
+        self._cluster, self._book, self._stored = cluster, cluster.holds, cluster.stored_holds
+        if state is not None:
+            self._book.lift(list(self._book))
+            self._book.put(*state)
+        self._stored.set_writing(is_writing=is_writing)
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> ClusterEvent:
+        """End the holds of places that a node no longer offers; return whom it could help that holds have ended."""
+        if self._book and isinstance(change.value, Node) and (wake or change.is_removed):
+            self._end_unusable(self._book.on(change.value.name))
+        return self._book.take_freed()
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Follow the objects again when another replica may be writing them."""
+        if isinstance(event, LeadershipChanged) and not event.is_leading:
+            self._stored.set_writing(is_writing=False)
+
+    def begin(self) -> None:
+        """Take the HoldSets over. Only at its first decision is a leader sure to have seen all of them."""
+        if not self._stored.is_writing:
+            self._stored.set_writing(is_writing=True)
+            self._end_unusable(list(self._book))
+
+    def advance(self, now: float) -> ClusterEvent:
+        """End the holds whose time is up."""
+        if self._book:
+            self._book.expire(now)
+        return self._book.take_freed()
+
+    def end_outdated(self, now: float) -> None:
+        """End the holds that the decisions of this call have made needless or overdue."""
+        if self._book:
+            self._book.end(*needless_moves(self._cluster))
+            self._book.expire(now)
+
+    def next_time(self) -> float | None:
+        """Return when the first hold ends."""
+        is_due = self._book.has_freed or (not self._stored.is_writing and self._stored.has_any)
+        return 0.0 if is_due else self._book.next_time()
+
+    def saved(self) -> Mapping[str, object]:
+        """Return the held places and reservations. Cool-downs and whole nodes are in the state of their own parts."""
+        places = sorted((one for one in self._book if one.pod or one.reservation), key=lambda one: one.key)
+        return {"holds": tuple(places), "writes_holds": self._stored.is_writing}
+
+    def _end_unusable(self, holds: Iterable[Hold]) -> None:
+        self._book.end(*(one for one in holds if one.pod and not is_usable(self._cluster, one.node, one.pod)))

@@ -1,0 +1,83 @@
+"""Tells a pod that a held place or a reservation keeps out for whom it is held."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, in_short
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import controller_of, is_usable
+from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
+from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
+from dra_scheduling.fit.rules import first_refusal
+from dra_scheduling.model.crds.holds import RESERVATION, Hold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Outcome, Unschedulable
+from dra_scheduling.state.hold_book import PLACE_FREED
+
+SHOWN_NODES = 3
+_OF_NODES = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.DOMAINS
+
+
+def held_place_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
+    """Return in words the first place that is held for others and could help a refused job; empty if there is none."""
+    if not cluster.holds or len(cluster.holds) == cluster.holds.count_of(RESERVATION):
+        return ""
+    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None)
+    if outcome is None or not outcome.wake & PLACE_FREED:
+        return ""
+    if any(one.reason in {OVER_LIMIT, OVER_QUOTA} for one in outcome.reasons):
+        found = _in_queue(cluster, outcome.pod)
+    else:
+        found = _on_nodes(cluster, outcome.pod)
+    own = {cluster.jobs.job_of(outcome.pod).key, controller_of(outcome.pod)}
+    hold = next((one for one in found if one.pod is not None and one.beneficiary not in own), None)
+    if hold is None:
+        return ""
+    end = "" if hold.until is None else f" until {time_of(hold.until)}"
+    return f"a place on node {hold.node} is held {hold.reason}{end}"
+
+
+def reservation_remark(cluster: Cluster, outcomes: Sequence[Outcome]) -> str:
+    """Return in words a refused job's own reservation, or one that keeps it out and that its message does not name."""
+    reserved = cluster.reservations
+    outcome = next((one for one in outcomes if isinstance(one, Unschedulable)), None) if reserved.terms else None
+    if outcome is None:
+        return ""
+    job = cluster.jobs.job_of(outcome.pod)
+    if own := reserved.of(job.key):
+        when = "at an unknown time" if own.free_at is None else f"by {time_of(own.free_at)}"
+        return f"room on {in_short(own.nodes, SHOWN_NODES)} is reserved for it, and is expected to be free {when}"
+    if not job.is_gang or "reserved for " in outcome.message:
+        return ""
+    pod_class = present_class(cluster, outcome.pod)
+    checks = () if isinstance(pod_class, Refusal) else pod_class.checks
+    nodes = (cluster.nodes.get(one.node) for key in sorted(reserved.terms) for one in reserved.holds_of(key))
+    for state in filter(None, nodes):
+        if (refusal := first_refusal(checks, state)) is not None and refusal.reason == NODE_RESERVED:
+            return f"node {state.node.name} is {refusal.message}"
+    return ""
+
+
+def with_remark(outcome: Outcome, remark: str) -> Outcome:
+    """Return the outcome of a pod that no node takes with the remark behind its message."""
+    if remark and isinstance(outcome, Unschedulable):
+        return replace(outcome, message=f"{outcome.message}; {remark}")
+    return outcome
+
+
+def _in_queue(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
+    path = set(cluster.queues.path(cluster.jobs.job_of(pod).queue))
+    holds = (one for node in sorted(cluster.holds.nodes) for one in cluster.holds.on(node))
+    return (one for one in holds if one.charge and not path.isdisjoint(cluster.queues.path(one.charge.queue)))
+
+
+def _on_nodes(cluster: Cluster, pod: Pod) -> Iterator[Hold]:
+    nodes = sorted({one.node for one in cluster.holds if one.pod is not None})
+    # A gang may lack the room of a node that would take each of its members alone.
+    is_gang = cluster.jobs.job_of(pod).is_gang
+    for node in nodes if is_gang else nodes_that_may_help(cluster, pod, dict.fromkeys(nodes, _OF_NODES)):
+        if is_usable(cluster, node, pod):
+            yield from cluster.holds.on(node)

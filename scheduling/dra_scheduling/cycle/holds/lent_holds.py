@@ -1,0 +1,137 @@
+"""Lends held places to their beneficiaries for a turn. Each pod that gets a place uses up one of them.
+
+A pod is lent one place, not all of its group's: it could take a part of two, and leave the rest of neither usable.
+"""
+
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from dra_scheduling.basics.pod_requests import pod_requests
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import allocations_of, controller_of
+from dra_scheduling.devices.ledger import held_by
+from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.assignments import Assignment
+
+NOTHING_LENT: Mapping[str, Hold] = {}
+
+
+class _Place(NamedTuple):
+    """A pod, real or held, with those for whom it stands; a subgroup that is gone has no name."""
+
+    pod: Pod
+    beneficiary: tuple[str, str, str]
+    subgroup: str | None
+
+
+_LIKENESSES: tuple[Callable[[_Place], Hashable], ...] = (
+    lambda one: (one.beneficiary, one.subgroup, one.pod.metadata.name),
+    lambda one: (one.beneficiary, one.subgroup, pod_requests(one.pod), one.pod.spec.resource_claims),
+    lambda one: (one.beneficiary, one.subgroup),
+)
+"""What a pod and its place have in common, the closest match first."""
+
+
+def places_for(cluster: Cluster, pods: Sequence[Pod]) -> Mapping[str, Hold]:
+    """Return, by UID, the held place of each of a job's pods that has one: of its subgroup, else of its controller."""
+    book, jobs = cluster.holds, cluster.jobs
+    if not book:
+        return NOTHING_LENT
+    job = jobs.job_of(pods[0])
+    owners = [one for one in dict.fromkeys(map(controller_of, pods)) if book.has_for(one)]
+    if not owners and not book.has_for(job.key):
+        return NOTHING_LENT
+    leaves = {leaf.name for leaf in job.root.leaves()}
+    holds = [one for beneficiary in (job.key, *owners) for one in book.held_for(beneficiary)]
+    # A place that is free already comes before one whose pod is still terminating.
+    holds.sort(key=lambda one: cluster.placements.takes_room(one.id) and one.former_pod is not None)
+    held = [
+        (_Place(one.pod, one.beneficiary, one.subgroup if one.subgroup in leaves else None), one)
+        for one in holds
+        if one.pod is not None
+    ]
+    found: dict[str, Hold] = {}
+    _match([_Place(pod, job.key, jobs.leaf_of(job, pod)) for pod in pods], held, found)
+    # A subgroup that is gone has come back under another name, as a replica of Ray does.
+    _match([_Place(pod, job.key, None) for pod in pods], held, found)
+    of_owners = [(place._replace(subgroup=None), one) for place, one in held]
+    _match([_Place(pod, controller_of(pod), None) for pod in pods], of_owners, found)
+    return found
+
+
+def _match(pods: Sequence[_Place], held: Sequence[tuple[_Place, Hold]], found: dict[str, Hold]) -> None:
+    """Add to `found` a hold for each pod that has none, as far as there are equal ones."""
+    for likeness in _LIKENESSES:
+        if len(found) in {len(pods), len(held)}:
+            return
+        taken = {one.key for one in found.values()}
+        free: dict[Hashable, list[Hold]] = {}
+        for place, one in reversed(held):
+            if one.key not in taken:
+                free.setdefault(likeness(place), []).append(one)
+        for place in pods:
+            if place.pod.metadata.uid not in found and (alike := free.get(likeness(place))):
+                found[place.pod.metadata.uid] = alike.pop()
+
+
+@contextmanager
+def lent_to(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[Mapping[str, Hold]]:
+    """Let the places that are held for the pods of one job be free within the block; yield them by pod UID."""
+    job = cluster.jobs.group_of(pods[0]) if cluster.holds else None
+    # Nothing is tried before the whole minimum exists, and a large gang has many turns until then.
+    is_incomplete = job is not None and job.is_gang and job.root.lacking(cluster.jobs.tally(job).counts) > len(pods)
+    lent = NOTHING_LENT if is_incomplete else places_for(cluster, pods)
+    cluster.holds.lift(lent.values())
+    try:
+        yield lent
+    finally:
+        if lent:
+            take_back(cluster, list(lent.values()), [pod for pod in pods if pod.metadata.uid in lent])
+
+
+@contextmanager
+def lent_by_trial(cluster: Cluster, pods: Sequence[Pod]) -> Iterator[None]:
+    """Let the places of these pods, of any jobs, be free within the block; none is used up."""
+    by_job: dict[tuple[str, str, str], list[Pod]] = {}
+    for pod in pods if cluster.holds else ():
+        by_job.setdefault(cluster.jobs.job_of(pod).key, []).append(pod)
+    lent: list[Hold] = []
+    for some in by_job.values():
+        places = list(places_for(cluster, some).values())
+        cluster.holds.lift(places)
+        lent += places
+    try:
+        yield
+    finally:
+        cluster.holds.put(*lent)
+
+
+def take_back(cluster: Cluster, lent: Sequence[Hold], pods: Sequence[Pod]) -> bool:
+    """Hold the places again, but one for each pod that has a place now; return whether any was used up."""
+    left = {hold.key: hold for hold in lent}
+    on_node: dict[str, list[Hold]] = {}
+    for hold in lent:
+        on_node.setdefault(hold.node, []).append(hold)
+    plans = [plan.assignment for pod in pods if (plan := cluster.placements.plan_of(pod.metadata.uid))]
+    if len(plans) >= len(lent):
+        cluster.holds.end(*lent)
+        return bool(lent)
+    # Those on a held node choose first, or a pod that went elsewhere could use up their holds.
+    for place in sorted(plans, key=lambda one: one.node not in on_node):
+        here = [hold for hold in on_node.get(place.node, ()) if hold.key in left]
+        cluster.holds.end(left.pop(_most_alike(cluster, here or list(left.values()), place).key))
+    cluster.holds.put(*left.values())
+    return bool(plans)
+
+
+def _most_alike(cluster: Cluster, holds: Sequence[Hold], place: Assignment) -> Hold:
+    devices = {device for one in allocations_of(place) for device in held_by("", one).everything}
+    leaf = cluster.jobs.leaf_of(cluster.jobs.job_of(place.pod), place.pod)
+
+    def likeness(hold: Hold) -> tuple[int, bool]:
+        held = (device for one in hold.allocations.values() for device in held_by("", one).everything)
+        return len(devices.intersection(held)), hold.subgroup == leaf
+
+    return max(holds, key=likeness)

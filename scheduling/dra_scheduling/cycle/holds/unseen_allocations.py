@@ -1,0 +1,138 @@
+"""Keeps the devices of a decision taken when its pod or BindRequest goes before its claims are seen allocated.
+
+The binder's write may be under way, or the watch of claims behind. Nothing says that no write is to come, so the
+devices get a cool-down. It ends early when the claim takes them over or is removed.
+"""
+
+from collections.abc import Container, Iterable, Mapping
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.events import BindRequestWrite, Event, LeadershipChanged, WriteResult
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.scheduler_state import SchedulerState
+from dra_scheduling.devices.ledger import Holder, held_by, holder_of, special_holder
+from dra_scheduling.model.claims import AllocationResult, ResourceClaim
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.crds.holds import COOLDOWN, Hold, bind_hold_id, hold_key
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.claim_book import Intent
+
+
+class UnseenAllocations(LoopPart):
+    """Makes and ends these holds. `CooldownHolds` saves them with its own."""
+
+    __slots__ = ("_book", "_cluster", "_dropped", "_in_flight", "_over", "_seconds", "_unanswered")
+
+    def __init__(self, cluster: Cluster, seconds: float, in_flight: Container[str], state: SchedulerState) -> None:
+        """`in_flight` is a live view of the UIDs of the pods whose decisions are being written."""
+        self._cluster, self._book, self._seconds = cluster, cluster.holds, seconds
+        self._in_flight = in_flight
+        self._over = dict(state.released_claims)
+        """By the UID of a pod that takes room, its claims that have released it already."""
+        self._dropped = set(state.dropped_decisions)
+        """The UIDs of the pods whose last decision was dropped. The watch may yet show its BindRequest."""
+        self._unanswered = dict(state.unanswered_holds)
+        """By pod UID, the ids of the holds of a decision that is still being written."""
+
+    def saved(self) -> Mapping[str, object]:
+        """Return what is known of the allocations that are not to come."""
+        return {
+            "released_claims": dict(self._over),
+            "dropped_decisions": tuple(sorted(self._dropped)),
+            "unanswered_holds": dict(self._unanswered),
+        }
+
+    def before_change(self, change: ObservedChange) -> None:
+        """Hold the devices before the decision gives them up."""
+        value, before = change.value, change.before
+        if isinstance(before, Pod) and isinstance(value, Pod):
+            if change.is_removed or value.is_finished or value.metadata.uid != before.metadata.uid:
+                self._hold(before, change.now)
+                self._over.pop(before.metadata.uid, None)
+                self._dropped.discard(before.metadata.uid)
+        elif isinstance(value, BindRequest) and change.is_removed:
+            pod = self._cluster.pod(value.pod_key)
+            # A plan is a later decision, and goes on.
+            if pod and pod.metadata.uid == value.pod_uid and not self._cluster.placements.plan_of(value.pod_uid):
+                self._hold(pod, change.now)
+
+    def after_change(self, change: ObservedChange, wake: object) -> None:  # noqa: ARG002  part of the protocol
+        """End the holds that a claim has made needless."""
+        value = change.value
+        if isinstance(value, ResourceClaim):
+            self._claim_changed(change.before, value, is_removed=change.is_removed)
+        elif self._over and isinstance(value, BindRequest) and not self._cluster.placements.takes_room(value.pod_uid):
+            self._over.pop(value.pod_uid, None)
+
+    def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
+        """Hold nothing for a decision that was not written, or was deleted before the binder could begin."""
+        if isinstance(event, LeadershipChanged):
+            # Another leader's decisions get no answer here.
+            self._dropped.clear()
+        elif isinstance(event, BindRequestWrite):
+            ids = self._unanswered.pop(event.uid, ())
+            self._dropped.discard(event.uid)
+            if event.result is WriteResult.DROPPED:
+                self._book.end(*filter(None, (self._book.get(hold_key(COOLDOWN, one)) for one in ids)))
+                if (pod := self._cluster.pod(event.pod)) and pod.metadata.uid == event.uid:
+                    self._dropped.add(event.uid)
+
+    def _hold(self, pod: Pod, now: float) -> None:
+        uid = pod.metadata.uid
+        is_unanswered = uid in self._in_flight
+        if uid in self._dropped and not is_unanswered:
+            return
+        for intent in self._intents_of(pod):
+            holder = _holder(uid, intent)
+            if holder in self._over.get(uid, ()) or not self._is_unseen(pod, intent):
+                continue
+            if devices := held_by(holder, intent.allocation).everything:
+                hold = Hold(
+                    kind=COOLDOWN,
+                    id=bind_hold_id(uid, holder, devices[0]),
+                    node=self._cluster.placements.node_of(pod.key),
+                    until=now + self._seconds,
+                    allocations={holder: intent.allocation},
+                    former_pod=pod.key,
+                )
+                # One of an earlier decision stays, whatever becomes of this one.
+                if is_unanswered and self._book.get(hold.key) is None:
+                    self._unanswered[uid] = (*self._unanswered.get(uid, ()), hold.id)
+                self._book.put(hold)
+
+    def _intents_of(self, pod: Pod) -> tuple[Intent, ...]:
+        commitment = self._cluster.placements.commitment_of(pod.key)
+        return () if commitment is None or commitment.is_nominated else commitment.intents
+
+    def _is_unseen(self, pod: Pod, intent: Intent) -> bool:
+        book = self._cluster.claims
+        claims = book.special_claims_of(pod) if intent.claim is None else (book.get(intent.claim),)
+        # A claim that the pod names was there when it was decided, so one that is missing has been removed.
+        return not any(one is None or _shows(one, intent.allocation, pod.metadata.uid) for one in claims)
+
+    def _claim_changed(self, before: object, claim: ResourceClaim, *, is_removed: bool) -> None:
+        if isinstance(before, ResourceClaim) and before.status.reserved_for:
+            staying = () if is_removed else {user.uid for user in claim.status.reserved_for}
+            self._note_released(before, (user.uid for user in before.status.reserved_for if user.uid not in staying))
+        if not self._book.count_of(COOLDOWN):
+            return
+        holder = holder_of(claim)
+        for hold in self._book.of_holder(COOLDOWN, holder):
+            if (uid := hold.abandoned_bind) and (is_removed or _shows(claim, hold.allocations[holder], uid)):
+                self._book.end(hold)
+
+    def _note_released(self, claim: ResourceClaim, users: Iterable[str]) -> None:
+        for uid in users:
+            pod = self._cluster.placements.pod_with(uid)
+            if pod is not None and any(_shows(claim, one.allocation, uid) for one in self._intents_of(pod)):
+                self._over[uid] = tuple(dict.fromkeys((*self._over.get(uid, ()), holder_of(claim))))
+
+
+def _holder(pod_uid: str, intent: Intent) -> Holder:
+    return special_holder(pod_uid) if intent.claim is None else str(intent.claim)
+
+
+def _shows(claim: ResourceClaim, allocation: AllocationResult, pod_uid: str) -> bool:
+    """Whether the claim has these devices, for the pod or for a group."""
+    is_user = any(user.uid == pod_uid or user.is_group for user in claim.status.reserved_for)
+    return is_user and held_by("", claim.status.allocation).everything == held_by("", allocation).everything

@@ -1,0 +1,1 @@
+"""The steps that add and remove nodes, and the NodeClaims that pods wait for."""

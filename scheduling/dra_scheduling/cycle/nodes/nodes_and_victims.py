@@ -1,0 +1,89 @@
+"""Has nodes launched for jobs that neither victims alone nor new nodes alone can help."""
+
+from collections.abc import Hashable, Sequence
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import NodeClaimOrder
+from dra_scheduling.cycle.evictions.preempt import Preemption
+from dra_scheduling.cycle.nodes.batch_window import is_over_limit
+from dra_scheduling.cycle.nodes.provisioner import Provisioner
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.state.assignments import Refused
+from dra_scheduling.victims.preemptor import preemptor_of
+from dra_scheduling.victims.search.with_new_nodes import NodesWithVictims
+from dra_scheduling.victims.settings import EvictionMode
+
+PAUSE_SECONDS = 30.0
+"""Between two searches for one job; each makes several plans."""
+BUSY_SECONDS = 5.0
+
+
+class NodesAndVictims:
+    """Gathers such jobs during one call of `decide`, and searches for them at its end."""
+
+    def __init__(
+        self, cluster: Cluster, provisioner: Provisioner, preemption: Preemption, reporter: CycleReporter
+    ) -> None:
+        self._cluster, self._provisioner, self._preemption = cluster, provisioner, preemption
+        self._reporter = reporter
+        self._jobs: list[Sequence[Refused]] = []
+
+    def without_victims(self, refused: Sequence[Refused], now: float) -> None:
+        """Take note of a job for which no victims were found. A lone pod can need both only for its queue's limit."""
+        cluster, first = self._cluster, refused[0]
+        if not self._provisioner.may_launch or self._preemption.settings.mode is not EvictionMode.ON:
+            return
+        may_need_both = is_over_limit(first) or cluster.jobs.job_of(first.pod).is_gang
+        if may_need_both and self._provisioner.has_given_up(first, now):
+            self._jobs.append(refused)
+
+    def postpone(self, now: float) -> None:
+        """Give the jobs another turn later, since a plan is about to be made."""
+        while self._jobs:
+            self._retry(self._jobs.pop()[0].pod.metadata.uid, now + BUSY_SECONDS)
+
+    def orders(self, now: float) -> tuple[NodeClaimOrder, ...]:
+        """Return the NodeClaims of one of the jobs, if any: like every plan, it is written before the next is made."""
+        jobs, self._jobs, pauses = self._jobs, [], self._provisioner.victim_pauses
+        if jobs:
+            for uid in [uid for uid, until in pauses.items() if until <= now]:
+                del pauses[uid]
+        orders: tuple[NodeClaimOrder, ...] = ()
+        in_vain: set[Hashable] = set()
+        for refused in jobs:
+            uid = min(one.pod.metadata.uid for one in refused)
+            is_busy = self._provisioner.is_writing or any(
+                self._provisioner.awaits_node(one.pod, now) for one in refused
+            )
+            if is_busy or uid in pauses:
+                self._retry(uid, pauses.get(uid, now + BUSY_SECONDS))
+                continue
+            try:
+                orders = self._search(uid, refused, in_vain, now)
+            except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
+                pauses[uid] = now + PAUSE_SECONDS
+                self._reporter.failed(Phase.PLAN, error, [one.pod for one in refused])
+        return orders
+
+    def _search(
+        self, uid: str, refused: Sequence[Refused], in_vain: set[Hashable], now: float
+    ) -> tuple[NodeClaimOrder, ...]:
+        provisioner, preemption = self._provisioner, self._preemption
+        preemptor = preemptor_of(self._cluster, refused)
+        if preemptor is None or preemptor.signature in in_vain:
+            return ()
+        options = provisioner.options(now, existing={pod.metadata.uid: "" for pod in preemptor.pods})
+        search = NodesWithVictims(preemption.occupants, preemptor, preemption.settings, options, now)
+        result = search.run()
+        if search.plans:
+            provisioner.victim_pauses[uid] = now + PAUSE_SECONDS
+        if result is not None:
+            return provisioner.order(result)
+        in_vain.add(preemptor.signature)
+        if search.retry_at is not None:
+            self._retry(uid, search.retry_at)
+        return ()
+
+    def _retry(self, uid: str, when: float) -> None:
+        retries = self._preemption.promises.retries
+        retries[uid] = min(when, retries.get(uid, when))

@@ -1,0 +1,479 @@
+"""The part of the loop that has nodes made: gathers the pods that no node takes, and plans NodeClaims for them.
+
+A pod is planned for once nothing more has joined the batch for a moment, since pods that come together go together. At
+most one plan is being written at any time: the next one starts from what the API server made of it.
+"""
+
+from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
+
+import msgspec
+
+from dra_scheduling.allocation.allocation_refusals import OUT_OF_BUDGET
+from dra_scheduling.allocation.search_budget import SearchBudget
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
+from dra_scheduling.cycle.background.searches import TooLongError
+from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
+from dra_scheduling.cycle.messages import (
+    combine,
+    is_tied_to_plan,
+    nominated_behind_others,
+    nominated_to_node,
+    nominated_to_nodeclaim,
+    nominated_with_gang,
+    plan_failed,
+    plan_only,
+)
+from dra_scheduling.cycle.nodes.batch_window import PlanBatch, PlanSettings, is_for_nodes, is_over_limit
+from dra_scheduling.cycle.nodes.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
+from dra_scheduling.cycle.nodes.left_to_karpenter import LEFT, LeftPods
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import NodeClaimTracker
+from dra_scheduling.cycle.nodes.plan_refusals import KeptRefusal, PlanRefusals
+from dra_scheduling.cycle.nodes.planned_pods import PlannedPods
+from dra_scheduling.cycle.nodes.provision_state import ProvisionState
+from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods
+from dra_scheduling.cycle.reporter import CycleReporter, Phase
+from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
+from dra_scheduling.model.crds.instancetypes import InstanceType
+from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.crds.nodepools import NodePool
+from dra_scheduling.model.pods import Node, Pod
+from dra_scheduling.provisioning import (
+    Nomination,
+    PlanOptions,
+    ProvisioningResult,
+    keeper_of,
+    plan_in_steps,
+)
+from dra_scheduling.provisioning.expected_devices import ExpectedDevices
+from dra_scheduling.provisioning.gangs.waiting_gangs import gang_of, has_node_for_victims, needing_victims
+from dra_scheduling.provisioning.loop_guard import NODE_TAINTED, OF_DEVICES, tainted_nodes
+from dra_scheduling.provisioning.provisioning_result import unplaced
+from dra_scheduling.provisioning.who_provisions import karpenter_pools
+from dra_scheduling.state.assignments import Nominated, Outcome, Refused
+from dra_scheduling.wire import KubernetesObject
+
+PLAN_LIMIT_SECONDS = 10.0
+REMEMBERED_SECONDS = 60.0
+# While nodes come up something changes all the time, and each plan looks at all pods that no node could help.
+REPLAN_SECONDS = 5.0
+# A pod that hangs while it ends may do so for ever.
+OVERDUE_SECONDS = 60.0
+# What a pod waits for by affinity or spread may never come, and only another plan can find that out.
+TIED_SECONDS = 10.0
+FindPlan = Callable[[Cluster, Sequence[Pod], PlanOptions], Generator[int, None, ProvisioningResult]]
+
+
+class Provisioner:
+    """Plans for the pods of a cluster; everything it knows besides the cluster is in its `state`."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        settings: PlanSettings,
+        *,
+        deadlines: SearchDeadlines,
+        reporter: CycleReporter,
+        state: ProvisionState | None = None,
+    ) -> None:
+        known = ProvisionState() if state is None else state
+        self._cluster = cluster
+        self._settings = settings
+        self._deadlines = deadlines
+        self._reporter = reporter
+        self._batch = PlanBatch(settings, known.batch)
+        self._tracker = NodeClaimTracker(cluster, known.tracker)
+        self._terminating = TerminatingPods(known.terminating)
+        self._backoff = BackoffTimers(known.backoff)
+        self._refusals = PlanRefusals(cluster, known.refusals)
+        self._left = LeftPods(cluster, self._refusals, known.left_since)
+        self.planned = PlannedPods(cluster, known.chosen_nodes)
+        self._waiting_for_node = dict.fromkeys(known.waiting_for_node)
+        self._orders = {order.claim.name: order for order in known.orders}
+        self.victim_pauses = dict(known.victim_pauses)
+        """By the UID of a job's first pod, until when no nodes are planned that need victims as well."""
+        cluster.gang_nodes.update(known.holds)
+
+    @property
+    def state(self) -> ProvisionState:
+        """The state from which another one can be made, on a cluster with the same content."""
+        return ProvisionState(
+            batch=self._batch.state,
+            tracker=self._tracker.state,
+            terminating=self._terminating.state,
+            backoff=self._backoff.state,
+            refusals=self._refusals.state,
+            chosen_nodes=dict(self.planned.chosen),
+            waiting_for_node=tuple(self._waiting_for_node),
+            victim_pauses=dict(self.victim_pauses),
+            left_since=dict(self._left.since),
+            orders=tuple(self._orders.values()),
+            holds=dict(self._cluster.gang_nodes.holds),
+        )
+
+    @property
+    def depth(self) -> int:
+        """How many pods are to be planned for."""
+        return len(self._batch)
+
+    @property
+    def _is_beside_karpenter(self) -> bool:
+        return self._settings.minds_karpenter and bool(karpenter_pools(self._cluster))
+
+    def changed(self, value: KubernetesObject, change: ClusterEvent, now: float) -> tuple[str, ...]:
+        """Take note of an object that the cluster took in; return the NodeClaims whose pods are to look again."""
+        if change:
+            self._refusals.changed(change)
+        names: tuple[str, ...] = ()
+        match value:
+            case Pod():
+                self.planned.observe(value.key)
+            case NodeClaim():
+                self.planned.observe_claim(value)
+                names = (value.name,)
+                if not self._settings.is_trial:
+                    self._tracker.doubt(value)
+            case InstanceType():
+                self._backoff.changed(value.name, self._cluster.inventory.instance_type(value.name), now)
+            case NodePool() if change and self._is_beside_karpenter:
+                # Their pods may still show the reason that Karpenter acts on.
+                return tuple(self._cluster.inventory.claims)
+            case Node():
+                names = self._cluster.inventory.claims_of_node(value)
+            case _:
+                pass
+        if not names:
+            return ()
+        over = tuple(name for name in names if self._tracker.is_over(name))
+        for refused in (one for name in over for one in self._tracker.end(name, now)):
+            self._refusals.keep(KeptRefusal(refused=refused, is_current=False, since=0.0))
+        return tuple(name for name in names if self._tracker.has_news(name) or name in over)
+
+    def backoff_ended(self, now: float) -> ClusterEvent:
+        """Take note of the time; return whom it could help that instance types may be tried again."""
+        if not self._backoff.take(now):
+            return ClusterEvent.NOTHING
+        self._refusals.changed(ClusterEvent.SUPPLY)
+        return ClusterEvent.SUPPLY
+
+    def hold_gang_nodes(self, now: float) -> ClusterEvent:
+        """Hold the nodes of gangs that wait for more; return whom it could help that a hold has ended."""
+        return self._cluster.gang_nodes.update(node_holds(self._cluster, self.planned, self._tracker.arriving, now))
+
+    def awaits_node(self, pod: Pod, now: float) -> bool:
+        """Whether a new node is on its way for the pod."""
+        return awaits_node(self._cluster, pod, self._tracker.arriving, now)
+
+    def terminates(self, pod: Pod) -> None:
+        """Take note that a pod on a node is being deleted from now on."""
+        if self._refusals:
+            self._terminating.add(pod)
+
+    def forget(self, uid: str) -> None:
+        """Forget a pod that is placed, or gone."""
+        self._tracker.forget(uid)
+        self.planned.forget(uid)
+        self._drop(uid)
+
+    def _drop(self, uid: str) -> None:
+        self._batch.drop(uid)
+        self._tracker.arriving.pop(uid, None)
+        self._refusals.drop(uid)
+        self._waiting_for_node.pop(uid, None)
+        self._left.since.pop(uid, None)
+
+    def consider(self, outcome: Outcome, now: float) -> Outcome | Nominated | None:
+        """Return what the pod is to be told, or None for a pod that is going to be planned for first."""
+        uid = outcome.pod.metadata.uid
+        is_planned = isinstance(outcome, Refused) and is_for_nodes(self._cluster, outcome)
+        # A pod over its limit has a NodeClaim if victims are to make room in its queue once the node is there.
+        if (is_planned or is_over_limit(outcome)) and (keeper := keeper_of(self._cluster, outcome.pod)):
+            self._drop(uid)
+            return nominated_to_nodeclaim(outcome.pod, keeper)
+        if not isinstance(outcome, Refused) or not is_planned:
+            self.forget(uid)
+            return outcome
+        if not self._cluster.inventory.pools:
+            # A pod may be seen before the NodePool that was there before it.
+            return msgspec.structs.replace(outcome, wake=outcome.wake | ClusterEvent.SUPPLY)
+        if node := self.planned.only_node(outcome.pod):
+            self._batch.postpone(uid, now + TIED_SECONDS, outcome)
+            return nominated_behind_others(outcome.pod, node)
+        return self._gather(outcome, now)
+
+    def has_given_up(self, outcome: Refused, now: float) -> bool:
+        """Whether no new node can help the pod: there is no NodePool, a plan said so just now, or a launch failed."""
+        if has_node_for_victims(self._cluster, outcome.pod):
+            # Its nodes are all there, and are held for it only for a moment longer.
+            return True
+        known = self._refusals.get(outcome.pod.metadata.uid)
+        if known is not None:
+            return known.is_current or not known.since or now < known.since + REPLAN_SECONDS
+        return not self._cluster.inventory.pools or not is_for_nodes(self._cluster, outcome)
+
+    def _gather(self, outcome: Refused, now: float) -> Refused | None:
+        """Add the pod to a batch unless its last refusal still holds; return that refusal."""
+        uid = outcome.pod.metadata.uid
+        known = self._refusals.get(uid)
+        if (
+            known
+            and known.holds_for(outcome.pod)
+            and now < known.since + REMEMBERED_SECONDS
+            and not is_tied_to_plan(outcome)
+        ):
+            return combine(outcome, known.refused)
+        replan = known.since + REPLAN_SECONDS if known is not None else 0.0
+        until = max(self._tracker.arriving.get(uid, 0.0), replan)
+        if until > now:
+            self._batch.postpone(uid, until, outcome)
+        else:
+            self._batch.gather(uid, outcome, now)
+        return None if known is None else combine(outcome, known.refused)
+
+    def begin(self) -> None:
+        """Look at all NodeClaims: another replica may have planned for the same pods, and pods may be seen last."""
+        if not self._settings.is_trial:
+            for claim in self._cluster.inventory.claims.values():
+                self._tracker.doubt(claim)
+
+    @property
+    def has_doubtful(self) -> bool:
+        """Whether there are NodeClaims that nobody may need."""
+        return self._tracker.has_doubtful
+
+    def take_doubles(self) -> tuple[NodeClaim, ...]:
+        """Return the NodeClaims that were made for pods which wait for older ones, each once."""
+        return self._tracker.take_doubles()
+
+    def next_time(self) -> float | None:
+        """Return when the next plan is due; None while there is nothing to plan, or the last one is being written."""
+        if self._orders:
+            return None
+        times = (self._batch.next_time(), self._terminating.next_time(), self._backoff.next_time())
+        return min((when for when in times if when is not None), default=None)
+
+    def is_due(self, now: float) -> bool:
+        """Whether a plan is to be made now."""
+        for uid in self._batch.advance(now):
+            self._tracker.arriving.pop(uid, None)
+        self._gather_helped(now)
+        when = self.next_time()
+        return not self._batch.is_empty and when is not None and when <= now
+
+    @property
+    def gathered(self) -> Mapping[str, Refused]:
+        """By UID, what the nodes said to the pods that are to be planned for."""
+        return self._batch.refusals
+
+    def outdate(self, change: ClusterEvent) -> None:
+        """Take note of what has changed while the last plan was made in the background."""
+        if change:
+            self._refusals.changed(change)
+
+    def gather_again(self, refused: Iterable[Refused], now: float) -> None:
+        """Put the pods back of a plan that was not made."""
+        for one in refused:
+            self._batch.gather(one.pod.metadata.uid, one, now)
+
+    def take_these(self, uids: Iterable[str]) -> list[Refused]:
+        """Take those of these pods out of the batch that are still in it, and return what the nodes said to them."""
+        known = self._batch.refusals
+        found = [known[uid] for uid in uids if uid in known]
+        for one in found:
+            self._batch.drop(one.pod.metadata.uid)
+        return found
+
+    def take(self, now: float) -> tuple[str, ...]:
+        """Return the uids of the pods whose turn it is, the most important first; the rest follows at once.
+
+        Pods that wait for others to leave a node are among them again: no object says that they are to have it.
+        """
+        refusals = self._batch.refusals
+        together = dict.fromkeys((*self._batch.take(now), *self._waiting_for_node, *self.planned.on_nodes()))
+        first = {uid: refusals.get(uid) for uid in tuple(together)[: self._settings.most_pods]}
+        taken = with_whole_gangs(self._cluster, self._batch, first, self._tracker.arriving, now)
+        for uid in taken:
+            self._waiting_for_node.pop(uid, None)
+            self._batch.drop_postponed(uid)
+        return taken
+
+    def plan(
+        self, refused: Sequence[Refused], expected: ExpectedDevices, now: float, find: FindPlan = plan_in_steps
+    ) -> Generator[int, None, Decisions]:
+        """Yield the steps of planning for pods that no node takes; return what is to become of the pods.
+
+        NodeClaims count as being written until `written` or `not_written` is called for each.
+        """
+        of_nodes = {one.pod.metadata.uid: one for one in refused}
+        pods, is_beside = [one.pod for one in refused], self._is_beside_karpenter
+        left = self._left.among(pods, now) if is_beside else frozenset()
+        plans = yield from self._plans([pod for pod in pods if pod.metadata.uid not in left], expected, now, find)
+        results = [with_stuck_gangs_refused(self._cluster, one, of_nodes) for one in plans]
+        claims: dict[str, NodeClaim] = {}
+        for result in results:
+            self.planned.follow(result)
+            claims |= {claim.name: claim for claim in (*result.created, *result.extended)}
+        waiting: dict[str, list[Nominated]] = {name: [] for name in claims}
+        conditions: list[PodCondition] = [self._leave(one, now) for uid, one in of_nodes.items() if uid in left]
+        for nomination in (one for result in results for one in result.nominations):
+            if is_beside:
+                # Told again, an old refusal would hand the pod to Karpenter.
+                self._refusals.drop(nomination.pod.metadata.uid)
+            claim = claims.get(nomination.node_claim)
+            if claim is not None and not self._settings.is_trial:
+                waiting[claim.name].append(nominated_to_nodeclaim(nomination.pod, claim))
+            else:
+                conditions.append(
+                    self._condition(nomination, claim, of_nodes[nomination.pod.metadata.uid], expected, now)
+                )
+        refusals = (one for result in results for one in result.refused)
+        conditions += [self._keep(of_nodes[one.pod.metadata.uid], one, now) for one in refusals]
+        if not self._settings.is_trial:
+            made = {claim.name for result in results for claim in result.created}
+            self._orders = {
+                name: NodeClaimOrder(claim=claim, is_new=name in made, nominated=tuple(waiting[name]))
+                for name, claim in claims.items()
+            }
+        return Decisions(conditions=tuple(conditions), node_claims=tuple(self._orders.values()))
+
+    @property
+    def may_launch(self) -> bool:
+        """Whether plans can lead to nodes."""
+        return bool(self._cluster.inventory.pools) and not self._settings.is_trial
+
+    @property
+    def is_writing(self) -> bool:
+        """Whether the last plan is still being written."""
+        return bool(self._orders)
+
+    def options(self, now: float, existing: Mapping[str, str]) -> PlanOptions:
+        """Return the options of a plan that begins now."""
+        return PlanOptions(
+            now=_moment(now),
+            overdue=_moment(now - OVERDUE_SECONDS),
+            gate_seconds=self._settings.gate_seconds,
+            budget=SearchBudget(is_late=self._deadlines.start(PLAN_LIMIT_SECONDS)),
+            existing=existing,
+        )
+
+    def order(self, result: ProvisioningResult) -> tuple[NodeClaimOrder, ...]:
+        """Count the NodeClaims of a plan that needs victims as being written, and return their orders."""
+        created = {claim.name: needing_victims(claim) for claim in result.created}
+        for claim in (*created.values(), *result.extended):
+            self._cluster.inventory.assume(claim)
+            pods = [one.pod for one in result.nominations if one.node_claim == claim.name]
+            for pod in pods:
+                self._drop(pod.metadata.uid)
+            nominated = tuple(nominated_to_nodeclaim(pod, claim) for pod in pods)
+            self._orders[claim.name] = NodeClaimOrder(claim=claim, is_new=claim.name in created, nominated=nominated)
+        return tuple(self._orders.values())
+
+    def written(self, name: str) -> int:
+        """Take note that a NodeClaim is in the API; return for how many pods it was created or extended."""
+        order = self._orders.pop(name, None)
+        return 0 if order is None else len(order.nominated)
+
+    def not_written(self, name: str) -> tuple[tuple[Pod, ...], ClusterEvent]:
+        """Take an order back; return the pods that have no node now, and whom else that could help."""
+        order = self._orders.pop(name, None)
+        if order is None:
+            return (), ClusterEvent.NOTHING
+        self._refusals.changed(ClusterEvent.SUPPLY)
+        return tuple(one.pod for one in order.nominated), self._cluster.inventory.forget(name)
+
+    def _gather_helped(self, now: float) -> None:
+        """Plan again for pods that were refused before others began to leave the nodes that they could use."""
+        changes = self._terminating.take(now)
+        if not changes:
+            return
+        # What is out of date already is planned for when its time has come.
+        current = [(uid, one.refused) for uid, one in self._refusals.state.items() if one.is_current]
+        for uid, refused in current:
+            if any(nodes_that_may_help(self._cluster, refused.pod, changes)):
+                self._refusals.drop(uid)
+                self._batch.gather(uid, refused, now)
+
+    def _plans(
+        self, pods: Sequence[Pod], expected: ExpectedDevices, now: float, find: FindPlan = plan_in_steps
+    ) -> Generator[int, None, tuple[ProvisioningResult, ...]]:
+        if not pods:
+            return ()
+        existing = {pod.metadata.uid: node for pod in pods if (node := self.planned.only_node(pod)) is not None}
+        options = msgspec.structs.replace(self.options(now, existing), expected=expected)
+        self._reporter.planning(pods, options.now)
+        try:
+            result = yield from self._plan_once(pods, options, find)
+        except TooLongError:
+            raise
+        except Exception as error:  # noqa: BLE001  whatever it is, it concerns these pods alone
+            self._reporter.failed(Phase.PLAN, error, pods)
+            if len(pods) == 1:
+                return (ProvisioningResult(refused=(plan_failed(pods[0]),)),)
+            half = len(pods) // 2
+            first = yield from self._plans(pods[:half], expected, now)
+            second = yield from self._plans(pods[half:], expected, now)
+            return (*first, *second)
+        self._reporter.planned(result)
+        return (result,)
+
+    def _plan_once(
+        self, pods: Sequence[Pod], options: PlanOptions, find: FindPlan
+    ) -> Generator[int, None, ProvisioningResult]:
+        result = yield from find(self._cluster, pods, options)
+        if not self._settings.is_trial:
+            for claim in (*result.created, *result.extended):
+                self._cluster.inventory.assume(claim)
+        return result
+
+    def _condition(
+        self,
+        nomination: Nomination,
+        planned: NodeClaim | None,
+        refused: Refused,
+        expected: ExpectedDevices,
+        now: float,
+    ) -> PodCondition:
+        """Return what a pod is told for which nothing is to be written: its host is there, or planned as a trial."""
+        if planned is not None:
+            return self._keep(refused, plan_only(nomination.pod, planned), now)
+        claim = self._cluster.inventory.claims.get(nomination.node_claim)
+        if claim is not None:
+            return nominated_to_nodeclaim(nomination.pod, claim)
+        uid = nomination.pod.metadata.uid
+        self._waiting_for_node[uid] = None
+        if gang := gang_of(self._cluster, nomination.pod):
+            self._refusals.drop(uid)
+        if gang or refused.wake & ClusterEvent.DOMAINS:
+            self._batch.postpone(uid, now + TIED_SECONDS, refused)
+            if gang and self._cluster.inventory.claims:
+                return nominated_with_gang(nomination.pod, nomination.node, gang.key)
+            return nominated_behind_others(nomination.pod, nomination.node)
+        self._batch.postpone(uid, now + OVERDUE_SECONDS, refused)
+        if refused.wake & OF_DEVICES and (waiting := expected.refusal(nomination.node)):
+            return combine(refused, unplaced(nomination.pod, (waiting,)))
+        return nominated_to_node(nomination.pod, nomination.node)
+
+    def _leave(self, outcome: Refused, now: float) -> Refused:
+        """Return what a pod is told that is not planned for yet, because it is Karpenter's turn."""
+        self._batch.postpone(outcome.pod.metadata.uid, now + REPLAN_SECONDS, outcome)
+        return self._keep(outcome, unplaced(outcome.pod, (LEFT,)), now)
+
+    def _keep(self, outcome: Refused, refused: Refused, now: float) -> Refused:
+        uid = outcome.pod.metadata.uid
+        self._refusals.keep(KeptRefusal(refused=refused, is_current=True, since=now))
+        if is_tied_to_plan(outcome) or self.planned.may_cause(refused.wake):
+            # No event says that a planned pod is deleted, or that the last one is bound.
+            self._batch.postpone(uid, now + TIED_SECONDS, outcome)
+        if any(one.reason == OUT_OF_BUDGET for one in refused.reasons):
+            # Nothing is proved, and nothing has to change for another answer.
+            self._batch.postpone(uid, now + REMEMBERED_SECONDS, outcome)
+        if any(one.reason == NODE_TAINTED for one in refused.reasons):
+            nodes = tainted_nodes(self._cluster, outcome.pod, self._settings.gate_seconds)
+            self._batch.postpone(uid, min((one.until for one in nodes if one.until > now), default=now), outcome)
+        return combine(outcome, refused)
+
+
+def _moment(now: float) -> str:
+    return time_of(now // 1)

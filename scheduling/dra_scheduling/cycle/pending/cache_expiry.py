@@ -1,0 +1,23 @@
+"""Forgets what was computed for workloads that have gone, long before the caches are full: they may hold 200 MB."""
+
+from dra_scheduling.cluster.cluster import Cluster
+from dra_scheduling.cycle.part import LoopPart
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+
+
+class CacheExpiry(LoopPart):
+    """Periods begin at multiples of `seconds`, so a replay forgets the same at the same time without any state."""
+
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue, seconds: float) -> None:
+        self._cluster, self._queue, self._seconds = cluster, queue, seconds
+        self._period = -1.0
+
+    def update(self, now: float) -> None:
+        """End a period if it is over."""
+        before, self._period = self._period, now // self._seconds
+        if before == self._period:
+            return
+        cluster, depth = self._cluster, self._queue.depth
+        if cluster.pod_classes.end_period(depth.ready + depth.waiting + depth.held):
+            cluster.pools.forget_answers()
+            cluster.topology.forget_counts()

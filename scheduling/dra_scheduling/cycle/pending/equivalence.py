@@ -1,0 +1,100 @@
+"""What makes two refused jobs equal: the nodes and the search for victims give both the same answer."""
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from dra_scheduling.allocation.claims.pod_claims import ResolvedClaims
+from dra_scheduling.basics.digests import digest_of
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cluster.held_places import controller_of
+from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
+from dra_scheduling.cycle.pending.queue_state import Likeness
+from dra_scheduling.jobs.job import Job
+from dra_scheduling.jobs.members.membership import member_rank
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.run_times import run_time_of
+from dra_scheduling.jobs.system_pods import is_system_pod
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.state.assignments import Unschedulable
+from dra_scheduling.state.node_state import DAEMON_SET
+
+_NAMED_POD = re.compile(r"(?:(?<=\bpod )|(?<=\bpods like ))[a-z0-9]([-.a-z0-9]*[a-z0-9])?")
+
+
+def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]:
+    """Return for whom a place could be held that these pods of the job may use."""
+    return (job.key, *sorted({controller_of(pod) for pod in pods if pod.metadata.controller is not None}))
+
+
+def likeness_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Likeness | None:
+    """Return what the pods of one turn have in common with equal jobs; None if their case is their own."""
+    jobs = cluster.jobs
+    if job.claims or job.preemption_delay or cluster.failed_starts.of(job) or (job.is_gang and jobs.tally(job).counts):
+        return None
+    holds = [hold for owner in owners_of(job, pods) for hold in cluster.holds.held_for(owner)] if cluster.holds else []
+    members = [_member(cluster, job, pod) for pod in pods]
+    if None in members or any(hold.pod is not None for hold in holds):
+        return None
+    # Its other pods are no victims for it, and decide its place in the line.
+    own = job.key if holds or (not job.is_gang and jobs.size(job) > 1) else None
+    policies = job.preemption_policy, sorted({pod.spec.preemption_policy for pod in pods})
+    # A pod's class does not tell whether others use the same claim, and so need no further devices.
+    users = Counter(key for pod in pods for key in claim_keys(pod).values())
+    shared = sorted(key for key, count in users.items() if count > 1)
+    return Likeness(
+        pods=digest_of((sorted(filter(None, members)), job.root, *shared)),
+        terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
+        run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),
+        is_own=own is not None,
+    )
+
+
+def told_to(outcome: Unschedulable, job: Job, pods: Sequence[Pod], other: tuple[Job, Sequence[Pod]]) -> Unschedulable:
+    """Return the refusal of a gang with the names of another one, which is equal to it."""
+    pairs = zip(sorted(pods, key=member_rank), sorted(other[1], key=member_rank), strict=True)
+    names = {own.metadata.name: new.metadata.name for own, new in pairs}
+    group = re.compile(rf"{re.escape(str(job.key))}(?![-.a-z0-9])")
+
+    def renamed(text: str) -> str:
+        return _NAMED_POD.sub(lambda one: names.get(one[0], one[0]), group.sub(lambda _: str(other[0].key), text))
+
+    reasons = tuple(replace(one, message=renamed(one.message)) for one in outcome.reasons)
+    return replace(outcome, message=renamed(outcome.message), reasons=reasons)
+
+
+def _member(cluster: Cluster, job: Job, pod: Pod) -> str | None:
+    """Return what the rules read of a pod, apart from what follows from its job's terms."""
+    owner = pod.metadata.controller
+    if pod.has_storage or is_stand_in(pod) or is_system_pod(pod) or (owner is not None and owner.kind == DAEMON_SET):
+        return None
+    resolved = usable_claims(cluster, pod)
+    if isinstance(resolved, Refusal):
+        return None
+    found = class_of(cluster, pod, resolved)
+    if isinstance(found, Refusal) and found.reason not in {OVER_LIMIT, OVER_QUOTA}:
+        return None
+    across: object = None
+    if isinstance(found, Refusal):
+        found = cluster.pod_classes.class_of(pod, resolved, cluster.classes)
+    if isinstance(found, Refusal) or any(check.domains for check in found.checks):
+        meta, spec = pod.metadata, pod.spec
+        across = meta.namespace, meta.labels, owner and owner.uid, spec.affinity, spec.topology_spread_constraints
+    return digest_of((cluster.pod_classes.lasting_key(pod, resolved), across, cluster.jobs.leaf_of(job, pod)))
+
+
+def kind_of(cluster: Cluster, pod: Pod) -> str:
+    """Return a digest of what the rules of single nodes read of a pod that has just been placed."""
+    # Pods of one class are of one kind, but placing a pod changes what the rules read of its volumes.
+    found = None if pod.has_storage else cluster.pod_classes.last_class_of(pod)
+    if found is not None and found.kind:
+        return found.kind
+    claims = filter(None, map(cluster.claims.get, claim_keys(pod).values()))
+    kind = digest_of((cluster.pod_classes.lasting_key(pod, ResolvedClaims()), [one.spec for one in claims]))
+    if found is not None:
+        found.kind = kind
+    return kind

@@ -1,0 +1,175 @@
+"""Hands out ready pods in the order of their queues and jobs.
+
+Every decision changes a queue's dominant share, so pods are handed out one at a time, from one heap per queue.
+A cluster without Queues and groups needs none of this, and is served in batches from the scheduling queue.
+"""
+
+import heapq
+from collections.abc import Container, Generator, Iterable, Iterator
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobTurn, in_turn
+from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
+from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.queues.amounts import Amounts
+from dra_scheduling.queues.fair_shares import ShareTable
+from dra_scheduling.queues.queue_order import ServingOrder
+
+EARLY_REFUSALS = 20
+"""After so many pods were tried ahead of their time in vain, a call tries no more of them."""
+
+_Heap = list[tuple[JobTurn, int, QueueEntry]]
+
+
+class JobOrder:
+    """The ready pods by queue.
+
+    A pod that was refused often waits a moment before its next try. If pods that rank behind it are ready meanwhile,
+    it is tried early: otherwise a queue that keeps submitting would get every device that becomes free.
+    """
+
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue) -> None:
+        self._cluster = cluster
+        self._queue = queue
+        self._ready: dict[str, _Heap] = {}
+        self._delayed: dict[str, _Heap] = {}
+        self._positions = JobPositions(cluster)
+        self._refused_early: set[str] = set()
+        self._steady: set[int] = set()
+        """The tickets of lone pods whose place was checked in this call: decisions about others do not move them."""
+        self._touched = queue.touched_queues
+        """The queues whose next job the serving order may not know."""
+        self._serving: ServingOrder | None = None
+        self._tree_revision = self._mark = 0
+
+    def take(self, now: float, limit: int, decided: Container[str]) -> Generator[Pod]:
+        """Yield up to `limit` pods; decide each before asking for the next, and close the generator to stop early.
+
+        `decided` are the UIDs of the pods that have an outcome by now, such as the gang of an earlier pod.
+        """
+        if not (self._ready or _has_queues_or_groups(self._cluster)):
+            yield from self._in_batch(now, limit)
+            return
+        if len(self._touched) > len(self._queue) + len(self._cluster.queues):
+            # Nobody reads it while one queue at a time has pods, and labels can name any number of queues.
+            self._touched.clear()
+            self._serving = None
+        self._positions, self._refused_early = JobPositions(self._cluster, self._queue.arrival_or_zero), set()
+        self._steady.clear()
+        self._sort_in(now)
+        for heap in self._heaps_in_order(decided):
+            turn, _, entry = heapq.heappop(heap)
+            is_early = entry.state is EntryState.WAITING
+            yield from self._queue.take_waiting((entry.pod.metadata.uid,))
+            self._positions.decided(entry.pod)
+            self._sort_in(now)
+            if is_early and self._cluster.is_pending(entry.pod):
+                self._refused_early.add(turn.queue)
+            else:
+                limit -= 1
+            if limit <= 0 or not self._queue.ready:
+                return
+
+    def _in_batch(self, now: float, limit: int) -> Iterator[Pod]:
+        queue = self._queue
+        batch = in_turn(self._cluster, queue.take(now, limit), queue.arrival)[::-1]
+        try:
+            while batch and limit:
+                ready, limit = queue.ready, limit - 1
+                yield batch.pop()
+                if queue.ready > ready:
+                    # The next of a set of equal jobs may rank before the rest.
+                    batch = in_turn(self._cluster, (*batch, *queue.take(now, queue.ready - ready)), queue.arrival)[::-1]
+        finally:
+            queue.put_back(reversed(batch), now)
+
+    def _sort_in(self, now: float) -> None:
+        for entry in self._queue.hand_over(now):
+            self._push(entry, entry.job_turn or self._positions.turn(entry.pod, entry.arrived))
+
+    def _push(self, entry: QueueEntry, turn: JobTurn) -> None:
+        entry.job_turn = turn
+        self._touched.add(turn.queue)
+        heaps = self._ready if entry.state is EntryState.READY else self._delayed
+        heap = heaps.setdefault(turn.queue, [])
+        heapq.heappush(heap, (turn, entry.ticket, entry))
+        if len(heap) > 2 * len(self._queue):
+            heap[:] = sorted(one for one in heap if self._queue.is_current(one[1], one[2].pod.metadata.uid))
+
+    def _heaps_in_order(self, decided: Container[str]) -> Iterator[_Heap]:
+        """Yield the heap whose first pod is next."""
+        while heap := self._settled(self._ready, NO_QUEUE, decided):
+            yield heap
+        if not self._queue.ready or not self._ready:
+            return
+        if len(self._ready) == 1 and self._delayed.keys() <= self._ready.keys():
+            (only,) = self._ready
+            while heap := self._next_of(only, decided):
+                yield heap
+            return
+        table = self._cluster.shares.current()
+        serving = self._serving_order(table, decided)
+        while (queue := serving.first()) is not None:
+            # Also if it is passed over, which holds for this call only.
+            self._touched.add(queue)
+            if heap := self._next_of(queue, decided):
+                yield heap
+            serving.update(table, {queue: self._next_demand(queue, decided)})
+
+    def _serving_order(self, table: ShareTable, decided: Container[str]) -> ServingOrder:
+        """Return the order of the previous call, with the queues ranked again that have changed since."""
+        self._mark, charged = self._cluster.charges.touched_since(self._mark)
+        queues = self._touched.union(charged)
+        self._touched.clear()
+        if self._serving is None or self._tree_revision != table.tree.revision:
+            self._serving, self._tree_revision = ServingOrder(table), table.tree.revision
+            queues = {*self._ready, *self._delayed}
+        self._serving.update(table, {queue: self._next_demand(queue, decided) for queue in sorted(queues)})
+        return self._serving
+
+    def _next_demand(self, queue: str, decided: Container[str]) -> Amounts | None:
+        heap = self._next_of(queue, decided)
+        return self._cluster.charges.demand(self._positions.next_pods(heap[0][2].pod)) if heap else None
+
+    def _next_of(self, queue: str, decided: Container[str]) -> _Heap:
+        ready = self._settled(self._ready, queue, decided)
+        if queue not in self._delayed or queue in self._refused_early or len(self._refused_early) >= EARLY_REFUSALS:
+            return ready
+        delayed = self._settled(self._delayed, queue, decided)
+        return delayed if delayed and (not ready or delayed[0] < ready[0]) else ready
+
+    def _settled(self, heaps: dict[str, _Heap], queue: str, decided: Container[str]) -> _Heap:
+        """Return a queue's heap once its first pod is still to be decided, and still belongs there."""
+        heap = heaps.get(queue, [])
+        while heap:
+            turn, ticket, entry = heap[0]
+            uid = entry.pod.metadata.uid
+            is_open = self._queue.is_current(ticket, uid) and uid not in decided
+            if is_open and ticket in self._steady:
+                return heap
+            current = self._positions.turn(entry.pod, entry.arrived) if is_open else None
+            if current == turn:
+                if self._cluster.jobs.group_of(entry.pod) is None:
+                    self._steady.add(ticket)
+                return heap
+            heapq.heappop(heap)
+            if current is not None:
+                self._push(entry, current)
+        heaps.pop(queue, None)
+        return heap
+
+
+def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] = ()) -> Iterator[Pod]:
+    """Yield these pods in the order of the loop; decide each before asking for the next."""
+    if not _has_queues_or_groups(cluster):
+        yield from in_turn(cluster, pods)
+        return
+    queue = SchedulingQueue()
+    for pod in pods:
+        queue.offer(pod, 0.0)
+    yield from JobOrder(cluster, queue).take(0.0, len(queue), decided)
+
+
+def _has_queues_or_groups(cluster: Cluster) -> bool:
+    return bool(cluster.queues) or any(cluster.jobs)

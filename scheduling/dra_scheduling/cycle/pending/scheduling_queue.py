@@ -1,0 +1,567 @@
+"""Which pending pods are worth a try now: those that are new, or that a change could have helped.
+
+A pod that was refused waits for the kinds of change that its refusal names (`ClusterEvent`), a pod whose bind failed
+for the end of its backoff, and every waiting pod for a slow safety net as well. All work is in proportion to the pods
+that change state. Pods with a seat among equal jobs (`sets`) are woken by `equal_jobs` instead.
+Times are seconds on one clock of the caller's, which is passed in.
+"""
+
+import heapq
+from collections.abc import Callable, Iterable, Iterator
+from copy import copy
+from math import inf
+from typing import TypeVar
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import doubling_pause
+from dra_scheduling.cycle.order import Turn
+from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
+from dra_scheduling.cycle.pending.tenant_rate_limit import FloodPacing
+from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
+from dra_scheduling.devices.ledger import special_owner
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.jobs.run_time_annotations import time_terms
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.persistent_volumes import PersistentVolumeClaim, volume_claims
+from dra_scheduling.model.pods import Pod, claim_keys
+from dra_scheduling.state.assignments import Assignment, Nominated, Outcome, OutOfBudget, Unschedulable
+
+FIRST_BACKOFF = 1.0
+LONGEST_BACKOFF = 300.0
+MOST_FAILURES = 2**31
+SAFETY_NET = 300.0
+SPARE_PLACES = 1_000
+# A pod whose circumstances keep changing to no avail is tried at once so often, and then at this interval.
+PROMPT_TRIES = 5
+RETRY_INTERVAL = 1.0
+# A pod with a node on its way takes what becomes free elsewhere, but need not be quick about it.
+NOMINATED_INTERVAL = 5.0
+FREES_ROOM = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.NODE
+_DUE = EntryState.READY, EntryState.PACED
+
+
+K = TypeVar("K")
+Claim = ResourceClaim | PersistentVolumeClaim
+
+
+def backoff(failures: int) -> float:
+    """Return the pause in seconds after so many failures: 1, 2, 4 and so on up to 300."""
+    return doubling_pause(failures, FIRST_BACKOFF, LONGEST_BACKOFF)
+
+
+class Depth(msgspec.Struct, frozen=True, kw_only=True):
+    """How many pods are in which state."""
+
+    ready: int
+    waiting: int
+    held: int
+
+
+class SchedulingQueue:
+    """The pending pods of one scheduler, by UID."""
+
+    __slots__ = (
+        "_by_claim",
+        "_by_node_claim",
+        "_by_wake",
+        "_counts",
+        "_delayed",
+        "_entries",
+        "_failures",
+        "_ready",
+        "_tickets",
+        "_timers",
+        "pacing",
+        "sets",
+        "touched_queues",
+        "wake_watchers",
+    )
+
+    def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
+        self._entries: dict[str, QueueEntry] = {}
+        self._failures = dict(state.failures)
+        self._ready: list[tuple[Turn, int, str]] = []
+        self._delayed: list[tuple[int, str]] = []
+        self._timers: list[tuple[float, int, str]] = []
+        self._by_wake: dict[ClusterEvent, dict[str, None]] = {}
+        self._by_claim: dict[ObjectKey, dict[str, None]] = {}
+        self._by_node_claim: dict[str, dict[str, None]] = {}
+        self._counts = dict.fromkeys(EntryState, 0)
+        self._tickets = 0
+        self.touched_queues: set[str] = set()
+        """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
+        self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
+        self.pacing = FloodPacing(state.pacing)
+        self._restore(state)
+        self.sets = WaitingSets(state.sets, list(self._entries.values()))
+        self.sets.change, self.sets.new_terms = state.change, state.new_terms
+
+    def __len__(self) -> int:
+        return len(self._entries)
+
+    def __contains__(self, uid: object) -> bool:
+        return uid in self._entries
+
+    @property
+    def depth(self) -> Depth:
+        """How many pods are ready, wait for a change, or are held back after a failure."""
+        counts = self._counts
+        return Depth(
+            ready=counts[EntryState.READY] + counts[EntryState.PACED],
+            waiting=counts[EntryState.WAITING],
+            held=counts[EntryState.HELD],
+        )
+
+    @property
+    def ready(self) -> int:
+        """How many pods are ready."""
+        return self._counts[EntryState.READY]
+
+    def entry(self, pod: Pod) -> QueueEntry | None:
+        """Return what is known of a pod."""
+        return self._entries.get(pod.metadata.uid)
+
+    def state_of(self, uid: str) -> EntryState | None:
+        """Return where a pod is, None if it is not in the queue."""
+        entry = self._entries.get(uid)
+        return None if entry is None else entry.state
+
+    def pods_of(self, uids: Iterable[str]) -> list[Pod]:
+        """Return those of the pods that are in the queue."""
+        return [entry.pod for entry in filter(None, map(self._entries.get, uids))]
+
+    def offer(self, pod: Pod, now: float, tenant: str = "", priority: int = 0) -> None:
+        """Take note of a pending pod. It is ready unless it is known and has not changed in what a decision reads."""
+        uid = pod.metadata.uid
+        entry = self._entries.get(uid)
+        if entry is None:
+            entry = self._entries[uid] = QueueEntry(pod=pod, arrived=now)
+            self._counts[entry.state] += 1
+            self.pacing.count(entry.tenant, 1)
+        else:
+            before, entry.pod = entry.pod, pod
+            if entry.state in _DUE and before.rank != pod.rank:
+                self._enter(uid, entry, EntryState.TAKEN)
+            elif entry.state is not EntryState.TAKEN and _read_by_decisions(before) == _read_by_decisions(pod):
+                return
+            entry.tries = 0
+            self._single_out(entry)
+        if entry.state is not EntryState.PACED:
+            self.assign(entry, tenant, priority)
+        self._make_ready(uid, entry, now)
+
+    def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
+        """Set the tenant of a pod that is not paced, and the priority of its job."""
+        if tenant != entry.tenant:
+            self.pacing.count(entry.tenant, -1)
+            self.pacing.count(tenant, 1)
+        entry.tenant, entry.priority = tenant, priority
+
+    def admit_paced(self, now: float) -> list[QueueEntry]:
+        """Make the paced pods ready whose time has come, and return them."""
+        if self.pacing.is_idle:
+            return []
+        self._ring(now)
+        return [self._admit(entry) for entry in self.pacing.due_pods(now, are_others_ready=self.ready > 0)]
+
+    def pace(self, entries: Iterable[QueueEntry]) -> None:
+        """Take those of these pods out of the order that are ready, and whose tenant floods."""
+        for entry in entries:
+            if entry.state is EntryState.READY and self._is_paced(entry) and entry.uid in self._entries:
+                self._enter(entry.uid, entry, EntryState.PACED)
+                self.pacing.add(entry)
+
+    def count_turn(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
+        """Follow a turn of a crowded tenant, which placed a pod of that kind or none; return the pods made ready."""
+        pacing = self.pacing
+        flooded = pacing.floods(tenant)
+        is_dear = pacing.after_turn(tenant, placed_kind)
+        if pacing.floods(tenant) and not flooded:
+            self.pace([entry for entry in self._entries.values() if entry.tenant == tenant])
+            self._ready = sorted(one for one in self._ready if self.is_current(one[1], one[2]))
+            for entry in self._entries.values():
+                if entry.state in {EntryState.READY, EntryState.TAKEN}:
+                    pacing.note_other(entry, now)
+        elif flooded and not pacing.floods(tenant):
+            for entry in pacing.paced(tenant):
+                self._admit(entry)
+        elif placed_kind is not None and (first := pacing.first(tenant)) is not None:
+            # There is room, and the order is to say who gets it.
+            return [self._admit(first)] if not is_dear or pacing.outranks_others(first, now) else []
+        return []
+
+    def suspend(self, pods: Iterable[Pod], now: float) -> None:
+        """Let pods wait for `resume`, and for no change. The turn that they had is that of the next equal job."""
+        for entry in filter(None, map(self.entry, pods)):
+            self._single_out(entry)
+            if entry.state is not EntryState.HELD and not entry.node_claim:
+                self._enter(entry.uid, entry, EntryState.WAITING)
+                self._wait_for(entry, ClusterEvent.NOTHING)
+                self._set_timer(now + SAFETY_NET, entry.uid, entry)
+
+    def resume(self, uids: Iterable[str]) -> bool:
+        """Make those of the pods ready that wait, ahead of their tenant's flood; return whether any is ready."""
+        entries = list(filter(None, map(self._entries.get, uids)))
+        for entry in entries:
+            if entry.state in {EntryState.WAITING, EntryState.PACED}:
+                self._admit(entry)
+        return any(entry.state is EntryState.READY for entry in entries)
+
+    def withdraw(self, uid: str) -> None:
+        """Take a pod out that is not pending at present; its failures are remembered."""
+        entry = self._entries.pop(uid, None)
+        if entry is not None:
+            self._single_out(entry)
+            self._leave(uid, entry)
+            self._counts[entry.state] -= 1
+            self.pacing.count(entry.tenant, -1)
+
+    def forget(self, uid: str) -> None:
+        """Take a pod out for good: it is bound or gone."""
+        self.withdraw(uid)
+        self._failures.pop(uid, None)
+
+    def wake(self, change: ClusterEvent, now: float, *states: object) -> None:
+        """Make the pods ready that a change of these kinds could help, at once or in a moment.
+
+        `states` are the changed object as it was and as it is. If that is a claim, `ClusterEvent.CLAIMS` is for the
+        pods that name it, for the one whose special claim it is, and for no others.
+        """
+        if not change:
+            return
+        for watcher in self.wake_watchers:
+            watcher(change)
+        if change & FREES_ROOM:
+            self.pacing.hurry()
+        if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
+            change &= ~ClusterEvent.CLAIMS
+            for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
+                self._single_out(self._entries[uid])
+                self._let_try(uid, self._entries[uid], now)
+        self.sets.note(change, is_of_object=bool(states))
+        for mask in [mask for mask in self._by_wake if mask & change]:
+            for uid in list(self._by_wake[mask]):
+                self._let_try(uid, self._entries[uid], now)
+
+    def has_waiting(self, change: ClusterEvent) -> bool:
+        """Whether any pod waits for a change of these kinds, or may do so once its search has ended."""
+        return bool(self.sets) or any(mask & change or not mask for mask in self._by_wake)
+
+    def wake_nominated(self, node_claim: str, now: float) -> None:
+        """Make the pods ready that wait for this NodeClaim, and only these."""
+        for uid in list(self._by_node_claim.get(node_claim, ())):
+            # The node's devices may be seen after it, and a pause then would leave them to another pod.
+            self._entries[uid].tries = 0
+            self._make_ready(uid, self._entries[uid], now)
+
+    def retry(self, pods: Iterable[Pod], now: float) -> None:
+        """Make those of the pods ready that wait for a change."""
+        for pod in pods:
+            entry = self._entries.get(pod.metadata.uid)
+            if entry is not None:
+                self._single_out(entry)
+            if entry is not None and entry.state is EntryState.WAITING:
+                self._let_try(pod.metadata.uid, entry, now)
+
+    def rouse(self, entry: QueueEntry, now: float, *, at_once: bool) -> None:
+        """Give the first pod of a set a turn, if it waits. It keeps its seat."""
+        if entry.state is EntryState.WAITING:
+            (self._make_ready if at_once else self._let_try)(entry.uid, entry, now)
+
+    def lull(self, entry: QueueEntry) -> None:
+        """Let a pod with a seat wait on without the turn that it was to have."""
+        self._enter(entry.uid, entry, EntryState.WAITING)
+        self._wait_for(entry, entry.wake)
+
+    def unseat(self, entry: QueueEntry) -> None:
+        """Take the pod's job out of its set. Nothing else would wake its pods, so they are due a turn."""
+        for one in self.sets.leave(entry.seat) if entry.seat is not None else ():
+            if one.state is EntryState.WAITING:
+                self._set_timer(one.settled + RETRY_INTERVAL if one.tries >= PROMPT_TRIES else 0.0, one.uid, one)
+
+    def retry_at(self, uid: str, when: float) -> None:
+        """Make a pod that waits for a change ready at that time at the latest."""
+        entry = self._entries.get(uid)
+        if entry is not None and (equal := self.sets.of(entry)) is not None:
+            equal.terms.due = min(equal.terms.due, when)
+        elif entry is not None and entry.state is EntryState.WAITING:
+            self._set_timer(when, uid, entry)
+
+    def arrival(self, pod: Pod) -> float:
+        """Return when a pod of the queue entered it."""
+        return self._entries[pod.metadata.uid].arrived
+
+    def arrival_or_zero(self, pod: Pod) -> float:
+        """Return when a pod entered the queue, 0 if it is not there."""
+        entry = self._entries.get(pod.metadata.uid)
+        return 0.0 if entry is None else entry.arrived
+
+    def may_try(self, pod: Pod) -> bool:
+        """Whether the pod is in the queue and not backing off."""
+        entry = self._entries.get(pod.metadata.uid)
+        return entry is not None and entry.state is not EntryState.HELD
+
+    def failed(self, uid: str, attempts: int, at: float, most: int = MOST_FAILURES) -> None:
+        """Record that a bind of the pod failed for the `attempts`-th time at that moment; `most` failures count.
+
+        The same failure told twice counts once. Attempts start again at 1 with a new BindRequest; the pause does not.
+        """
+        before = self._failures.get(uid, NO_FAILURES)
+        if at <= before.last and attempts <= before.count:
+            return
+        count = min(max(attempts, before.count + (at > before.last)), most)
+        failures = self._failures[uid] = BindFailures(count=count, last=at, until=at + backoff(count))
+        entry = self._entries.get(uid)
+        if entry is not None:
+            self._hold(uid, entry, failures.until)
+
+    def failures_of(self, uid: str) -> BindFailures:
+        """Return how often the binds of the pod have failed."""
+        return self._failures.get(uid, NO_FAILURES)
+
+    def settle(self, outcome: Outcome | Nominated, now: float) -> None:
+        """Put a pod that was taken where its outcome says."""
+        uid = outcome.pod.metadata.uid
+        entry = self._entries.get(uid)
+        if entry is None:
+            return
+        if isinstance(outcome, Assignment):
+            self.withdraw(uid)
+            return
+        if not isinstance(outcome, Unschedulable):
+            self._single_out(entry)
+        # First, since a member of a gang may still be listed under what it waited for.
+        self._enter(uid, entry, EntryState.WAITING)
+        entry.settled = now
+        entry.tries += 1
+        entry.overruns = entry.overruns + 1 if isinstance(outcome, OutOfBudget) else 0
+        pause = backoff(entry.overruns) if entry.overruns else SAFETY_NET
+        entry.node_claim = outcome.node_claim if isinstance(outcome, Nominated) else ""
+        entry.is_nominated = bool(entry.node_claim)
+        entry.place = outcome.place if isinstance(outcome, Nominated) else 0
+        if entry.seat is None:
+            self._wait_for(entry, outcome.wake)
+            self._set_timer(now + pause, uid, entry)
+        else:
+            self._wait_for(entry, outcome.wake & ClusterEvent.CLAIMS)
+
+    def take(self, now: float, limit: int) -> tuple[Pod, ...]:
+        """Return at most `limit` ready pods in the order in which they are to be decided; each must be settled."""
+        self._ring(now)
+        return tuple(self._pop(limit))
+
+    def hand_over(self, now: float) -> list[QueueEntry]:
+        """Return the entries that have become ready since the last call, or whose next try is only delayed.
+
+        This is instead of `take`, for a caller that keeps its own order. It takes pods by `take_waiting`.
+        """
+        self._ring(now)
+        if not (self._ready or self._delayed):
+            return []
+        found = [*(one[1:] for one in self._ready), *self._delayed]
+        self._ready, self._delayed = [], []
+        return [self._entries[uid] for ticket, uid in found if self.is_current(ticket, uid)]
+
+    def is_current(self, ticket: int, uid: str) -> bool:
+        """Whether the pod is still in the state for which it got the ticket."""
+        entry = self._entries.get(uid)
+        return entry is not None and entry.ticket == ticket
+
+    def put_back(self, pods: Iterable[Pod], now: float) -> None:
+        """Make pods ready again that were taken and not decided; one that has left the queue since stays away."""
+        for pod in pods:
+            entry = self._entries.get(pod.metadata.uid)
+            if entry is not None and entry.state is EntryState.TAKEN:
+                self._make_ready(pod.metadata.uid, entry, now)
+
+    def take_waiting(self, uids: Iterable[str]) -> tuple[Pod, ...]:
+        """Return those of these pods that are ready or wait for a change, as they are now; each must be settled."""
+        taken = []
+        for uid in uids:
+            entry = self._entries.get(uid)
+            if entry is not None and entry.state in {EntryState.READY, EntryState.WAITING, EntryState.PACED}:
+                self._enter(uid, entry, EntryState.TAKEN)
+                taken.append(entry.pod)
+        return tuple(taken)
+
+    @property
+    def state(self) -> QueueState:
+        """The state from which another one can be made; not while pods are taken and not settled."""
+        timers = ((when, uid) for when, ticket, uid in self._timers if self.is_current(ticket, uid))
+        return QueueState(
+            entries=tuple(map(copy, self._entries.values())),
+            timers=tuple(sorted(timers)),
+            failures=dict(self._failures),
+            sets=self.sets.state,
+            change=self.sets.change,
+            new_terms=self.sets.new_terms,
+            pacing=self.pacing.state,
+        )
+
+    def next_time(self) -> float | None:
+        """Return when the next pod becomes ready by itself; 0.0 if one is, None if none ever will."""
+        if self._counts[EntryState.READY]:
+            return 0.0
+        while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
+            heapq.heappop(self._timers)
+        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time(), self.pacing.next_time())
+        return first if first < inf else None
+
+    def _restore(self, state: QueueState) -> None:
+        # Paced pods have their turns in the order of their tickets.
+        self._tickets = max((one.ticket for one in state.entries), default=0)
+        for one in state.entries:
+            entry, uid = copy(one), one.pod.metadata.uid
+            self._entries[uid] = entry
+            self._counts[entry.state] += 1
+            if entry.state is EntryState.READY:
+                heapq.heappush(self._ready, (entry.turn, entry.ticket, uid))
+            elif entry.state is EntryState.WAITING:
+                self._list(uid, entry)
+                self._note_delay(uid, entry)
+        for entry in sorted(self._entries.values(), key=lambda one: one.ticket):
+            self.pacing.count(entry.tenant, 1)
+            if entry.state is EntryState.PACED:
+                self.pacing.add(entry)
+        for when, uid in state.timers:
+            heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
+
+    def _single_out(self, entry: QueueEntry) -> None:
+        """Take a job out of its set because of a change of its own. The turn that it was to have is the next one's."""
+        if entry.seat is not None:
+            self.unseat(entry)
+            self.sets.note(ClusterEvent.VICTIMS)
+
+    def _wait_for(self, entry: QueueEntry, wake: ClusterEvent) -> None:
+        entry.wake, entry.is_due = wake, False
+        entry.claims = _claims_of(entry.pod) if wake & ClusterEvent.CLAIMS else ()
+        self._list(entry.uid, entry)
+
+    def _list(self, uid: str, entry: QueueEntry) -> None:
+        """Let the changes that a waiting pod waits for find it."""
+        self._by_wake.setdefault(entry.wake, {})[uid] = None
+        for key in entry.claims:
+            self._by_claim.setdefault(key, {})[uid] = None
+        if entry.node_claim:
+            self._by_node_claim.setdefault(entry.node_claim, {})[uid] = None
+
+    def _pop(self, limit: int) -> Iterator[Pod]:
+        while limit and self._ready:
+            _, ticket, uid = heapq.heappop(self._ready)
+            if self.is_current(ticket, uid):
+                entry = self._entries[uid]
+                self._enter(uid, entry, EntryState.TAKEN)
+                limit -= 1
+                yield entry.pod
+
+    def _ring(self, now: float) -> None:
+        while self._timers and self._timers[0][0] <= now:
+            _, ticket, uid = heapq.heappop(self._timers)
+            if self.is_current(ticket, uid):
+                self._make_ready(uid, self._entries[uid], now)
+
+    def _concerned_by(self, claim: Claim) -> Iterator[str]:
+        """Yield the pods that wait for a change of this claim: by its name, or as the owner of a special claim."""
+        yield from self._by_claim.get(claim.key, ())
+        owner = special_owner(claim) if isinstance(claim, ResourceClaim) else ""
+        entry = self._entries.get(owner)
+        if entry is not None and entry.state is EntryState.WAITING and entry.wake & ClusterEvent.CLAIMS:
+            yield owner
+
+    def _let_try(self, uid: str, entry: QueueEntry, now: float) -> None:
+        """Make a waiting pod ready, at once unless it was tried so often that it may wait a moment."""
+        is_repair = entry.job_turn is not None and entry.job_turn.is_repair
+        is_prompt = (entry.tries < PROMPT_TRIES or is_repair) and not entry.node_claim
+        again = entry.settled + (NOMINATED_INTERVAL if entry.node_claim else RETRY_INTERVAL)
+        if is_prompt or again <= now:
+            self._make_ready(uid, entry, now)
+        elif not entry.is_due:
+            entry.is_due = True
+            self._set_timer(again, uid, entry)
+            self._note_delay(uid, entry)
+
+    def _note_delay(self, uid: str, entry: QueueEntry) -> None:
+        is_in_queue = entry.job_turn is not None and entry.job_turn.queue
+        if entry.is_due and is_in_queue and not entry.node_claim and not self._is_paced(entry):
+            self._delayed.append((entry.ticket, uid))
+
+    def _make_ready(self, uid: str, entry: QueueEntry, now: float) -> None:
+        failures = self._failures.get(uid)
+        if failures is not None and failures.until > now:
+            self._hold(uid, entry, failures.until)
+        elif entry.state in _DUE:
+            return
+        elif self._is_paced(entry):
+            self._enter(uid, entry, EntryState.PACED)
+            self.pacing.add(entry)
+        else:
+            self.pacing.note_other(entry, now)
+            self._admit(entry)
+
+    def _is_paced(self, entry: QueueEntry) -> bool:
+        """The first of a set stands for many, and a pod that a node was made for must not lose it."""
+        return self.pacing.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
+
+    def _admit(self, entry: QueueEntry) -> QueueEntry:
+        self._enter(entry.uid, entry, EntryState.READY)
+        entry.job_turn = None
+        heapq.heappush(self._ready, (entry.turn, entry.ticket, entry.uid))
+        # A replica that only stands by never takes any, while pods come and go.
+        if len(self._ready) > SPARE_PLACES + 2 * len(self._entries):
+            self._ready = [ready for ready in self._ready if self.is_current(ready[1], ready[2])]
+            heapq.heapify(self._ready)
+        return entry
+
+    def _hold(self, uid: str, entry: QueueEntry, until: float) -> None:
+        self._single_out(entry)
+        self._enter(uid, entry, EntryState.HELD)
+        self._set_timer(until, uid, entry)
+
+    def _set_timer(self, when: float, uid: str, entry: QueueEntry) -> None:
+        heapq.heappush(self._timers, (when, entry.ticket, uid))
+        if len(self._timers) > SPARE_PLACES + 2 * len(self._entries):
+            self._timers = [timer for timer in self._timers if self.is_current(timer[1], timer[2])]
+            heapq.heapify(self._timers)
+
+    def _enter(self, uid: str, entry: QueueEntry, state: EntryState) -> None:
+        self._leave(uid, entry)
+        self._counts[entry.state] -= 1
+        self._counts[state] += 1
+        entry.state = state
+        self._tickets += 1
+        entry.ticket = self._tickets
+
+    def _leave(self, uid: str, entry: QueueEntry) -> None:
+        if entry.job_turn is not None:
+            self.touched_queues.add(entry.job_turn.queue)
+        if entry.state is EntryState.PACED:
+            self.pacing.remove(entry)
+        elif entry.state is EntryState.WAITING:
+            _take_out(self._by_wake, entry.wake, uid)
+            for key in entry.claims:
+                _take_out(self._by_claim, key, uid)
+            if entry.node_claim:
+                _take_out(self._by_node_claim, entry.node_claim, uid)
+            entry.claims, entry.node_claim = (), ""
+
+
+def _claims_of(pod: Pod) -> tuple[ObjectKey, ...]:
+    """Return the pod's claims of both kinds. A claim of the other kind with the same name costs one needless try."""
+    return tuple(sorted({*claim_keys(pod).values(), *(one.key for one in volume_claims(pod))}))
+
+
+def _take_out(groups: dict[K, dict[str, None]], key: K, uid: str) -> None:
+    del groups[key][uid]
+    if not groups[key]:
+        del groups[key]
+
+
+def _read_by_decisions(pod: Pod) -> object:
+    meta, status = pod.metadata, pod.status
+    claims = status.resource_claim_statuses, status.extended_resource_claim_status
+    terms = meta.annotations.get(POD_GROUP_ANNOTATION), OwnerTerms.of(meta), time_terms(meta.annotations).estimate
+    return pod.spec, meta.labels, terms, claims

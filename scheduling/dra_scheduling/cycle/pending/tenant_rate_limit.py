@@ -1,0 +1,164 @@
+"""Keeps a tenant with very many pods that are dear to decide from holding up the pods of other tenants.
+
+A turn is dear if its pod is refused, or differs from all recent ones. The ready pods of a tenant that floods wait here,
+outside of the order of the loop, and enter it a few at a time.
+"""
+
+import heapq
+from collections.abc import Iterator
+from copy import copy
+from math import inf
+
+import msgspec
+
+from dra_scheduling.cycle.order import Turn
+from dra_scheduling.cycle.pending.queue_state import FloodTerms, PacingState, QueueEntry
+
+CROWD, SMALL_CROWD = 500, 50
+"""A tenant with fewer pending pods never floods; the second counts once its turns have filled a call of `decide`."""
+DEAR_TURNS = 16
+"""It floods once it has had so many more dear turns than others, and until it has made up for them."""
+KNOWN_KINDS = 64
+BATCH, SMALL_BATCH = 16, 2
+"""The pods of one call of `decide`: if it has the call to itself, and if other pods are ready."""
+SHARED_SECONDS = 5.0
+"""For so long after a pod of another tenant became ready, floods take only a part of the time."""
+PAUSE_FACTOR, LONGEST_PAUSE = 4.0, 1.0
+
+
+class _Flood(msgspec.Struct):
+    """The paced pods of one tenant: by UID in the order in which they came, and in a heap by rank."""
+
+    terms: FloodTerms
+    paced: dict[str, QueueEntry] = {}
+    line: list[tuple[int, Turn, int, str]] = []
+
+
+class FloodPacing:
+    """Counts the pending pods of each tenant. The tenant "" is never paced."""
+
+    def __init__(self, state: PacingState) -> None:
+        self._pods: dict[str, int] = {}
+        self._crowds = {tenant: _Flood(copy(terms)) for tenant, terms in state.crowds}
+        self._shared_until, self._least_priority = state.shared_until, state.least_priority
+        self._began, self._due = state.began, state.due
+
+    @property
+    def state(self) -> PacingState:
+        """With the entries, the state from which another one can be made."""
+        return PacingState(
+            crowds=tuple((tenant, copy(one.terms)) for tenant, one in self._crowds.items()),
+            shared_until=self._shared_until,
+            least_priority=self._least_priority,
+            began=self._began,
+            due=self._due,
+        )
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no tenant is crowded, and no pause is to be measured."""
+        return not self._crowds and self._began is None
+
+    def count(self, tenant: str, more: int) -> None:
+        """Count pods that enter or leave the queue."""
+        pods = self._pods[tenant] = self._pods.get(tenant, 0) + more
+        if not pods:
+            del self._pods[tenant]
+            self._crowds.pop(tenant, None)
+
+    def is_crowded(self, tenant: str) -> bool:
+        """Whether the turns of the tenant are to be passed to `after_turn`."""
+        return tenant in self._crowds or (self._pods.get(tenant, 0) >= CROWD and bool(tenant))
+
+    def note_overrun(self, tenant: str) -> None:
+        """Take note that a call of `decide` ran out of time in a turn of the tenant."""
+        if tenant and self._pods.get(tenant, 0) >= SMALL_CROWD:
+            self._crowds.setdefault(tenant, _Flood(FloodTerms()))
+
+    def floods(self, tenant: str) -> bool:
+        """Whether the ready pods of the tenant are paced."""
+        return (crowd := self._crowds.get(tenant)) is not None and crowd.terms.floods
+
+    def after_turn(self, tenant: str, placed_kind: str | None) -> bool:
+        """Count a turn that placed a pod of that kind, or none; return whether it was dear."""
+        terms = (self._crowds.get(tenant) or self._crowds.setdefault(tenant, _Flood(FloodTerms()))).terms
+        is_dear = placed_kind not in terms.kinds
+        if is_dear and placed_kind is not None:
+            terms.kinds = (*terms.kinds[1 - KNOWN_KINDS :], placed_kind)
+        is_crowd = self._pods.get(tenant, 0) >= SMALL_CROWD
+        terms.dear = min(terms.dear + 1, DEAR_TURNS) if is_dear and is_crowd else max(terms.dear - 1, 0)
+        terms.floods = terms.dear == DEAR_TURNS or (terms.floods and terms.dear > 0)
+        return is_dear
+
+    def outranks_others(self, entry: QueueEntry, now: float) -> bool:
+        """Whether a pod with a lower priority may get room first: a recent one of another tenant, or one of its own."""
+        own = self._crowds[entry.tenant].terms.least_priority
+        is_above_own = own is not None and entry.priority > own
+        return is_above_own or (now < self._shared_until and entry.priority > self._least_priority)
+
+    def note_other(self, entry: QueueEntry, now: float) -> None:
+        """Take note that a pod is ready which is not paced."""
+        if self._crowds and not self.floods(entry.tenant):
+            is_new = now >= self._shared_until
+            self._least_priority = entry.priority if is_new else min(entry.priority, self._least_priority)
+            self._shared_until = now + SHARED_SECONDS
+
+    def add(self, entry: QueueEntry) -> None:
+        """Take in a pod that has entered the state `PACED`."""
+        crowd = self._crowds[entry.tenant]
+        crowd.paced[entry.uid] = entry
+        heapq.heappush(crowd.line, (-entry.priority, entry.turn, entry.ticket, entry.uid))
+        if len(crowd.line) > BATCH + 2 * len(crowd.paced):
+            crowd.line = sorted(one for one in crowd.line if _is_current(crowd, one[2], one[3]))
+
+    def remove(self, entry: QueueEntry) -> None:
+        """Forget a pod that leaves that state."""
+        del self._crowds[entry.tenant].paced[entry.uid]
+
+    def hurry(self) -> None:
+        """End the pause, because room is free: the first pods of floods have their turn in order with all others."""
+        self._due = 0.0
+
+    def first(self, tenant: str) -> QueueEntry | None:
+        """Return the tenant's paced pod that ranks first."""
+        crowd = self._crowds.get(tenant)
+        while crowd is not None and crowd.line:
+            if _is_current(crowd, *crowd.line[0][2:]):
+                return crowd.paced[crowd.line[0][3]]
+            heapq.heappop(crowd.line)
+        return None
+
+    def paced(self, tenant: str) -> list[QueueEntry]:
+        """Return all paced pods of the tenant."""
+        return list(self._crowds[tenant].paced.values())
+
+    def next_time(self) -> float:
+        """Return when paced pods have turns; at once after a call with some, to see how long it took."""
+        return 0.0 if self._began is not None else self._due if any(one.paced for one in self._crowds.values()) else inf
+
+    def due_pods(self, now: float, *, are_others_ready: bool) -> Iterator[QueueEntry]:
+        """Yield the pods that enter the order in this call; each is to leave the state before the next is asked for.
+
+        Every other one is that which has waited here longest. Or the first ones, woken again and again, would keep
+        the tenant's later pods from ever having a turn.
+        """
+        is_shared = now < self._shared_until
+        if self._began is not None:
+            pause = min(PAUSE_FACTOR * (now - self._began), LONGEST_PAUSE) if is_shared else 0.0
+            self._began, self._due = None, min(self._due, now + pause)
+        if now < self._due:
+            return
+        for tenant, crowd in self._crowds.items():
+            size = SMALL_BATCH if is_shared and are_others_ready and len(crowd.paced) > BATCH else BATCH
+            for number in range(min(size, len(crowd.paced))):
+                self._began, self._due = now, now + LONGEST_PAUSE * (1 + PAUSE_FACTOR)
+                first = self.first(tenant) if number < size // 2 else None
+                entry, least = first or next(iter(crowd.paced.values())), crowd.terms.least_priority
+                crowd.terms.least_priority = (
+                    min(entry.priority, least) if number and least is not None else entry.priority
+                )
+                yield entry
+
+
+def _is_current(crowd: _Flood, ticket: int, uid: str) -> bool:
+    return uid in crowd.paced and crowd.paced[uid].ticket == ticket

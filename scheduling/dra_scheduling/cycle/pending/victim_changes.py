@@ -1,0 +1,96 @@
+"""Notices changes that free nothing, but may let a waiting job evict pods that it could not evict before."""
+
+from collections.abc import Mapping, Sequence
+
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.allocate import RELEASED
+from dra_scheduling.cycle.part import LoopPart, ObservedChange
+from dra_scheduling.cycle.pending.scheduling_queue import RETRY_INTERVAL, SchedulingQueue
+from dra_scheduling.disruption.pod_disruption_budgets import is_ready
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.model.base import Value
+from dra_scheduling.model.claims import ResourceClaim
+from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.nodeclaims.conditions_and_steps import DO_NOT_DISRUPT
+from dra_scheduling.wire import KubernetesObject
+
+NEW_RANK = ClusterEvent.VICTIMS | RELEASED | ClusterEvent.DOMAINS
+"""A job that outranked nobody has not searched, so it waits for what an eviction frees rather than for `VICTIMS`."""
+
+
+class VictimChangeState(Value, frozen=True):
+    """Whom to wake, and from when on."""
+
+    wake: ClusterEvent = ClusterEvent.NOTHING
+    due: float = 0.0
+
+
+class VictimChanges(LoopPart):
+    """Gathers such changes, since they come by the thousand and each wake-up visits all waiting preemptors."""
+
+    def __init__(self, cluster: Cluster, queue: SchedulingQueue, state: VictimChangeState) -> None:
+        self._cluster, self._queue, self.state = cluster, queue, state
+        cluster.jobs.watchers.append(self._jobs_changed)
+
+    def next_time(self) -> float | None:
+        """Return when there are pods to wake."""
+        return self.state.due if self.state.wake else None
+
+    def saved(self) -> Mapping[str, object]:
+        """Return whom to wake."""
+        return {"victim_changes": self.state}
+
+    def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
+        """Take note of an object that is new or different."""
+        if not change.is_removed:
+            self.changed(change.before, change.value)
+
+    def take(self, now: float) -> ClusterEvent:
+        """Return whom to wake now."""
+        if not self.state.wake or now < self.state.due:
+            return ClusterEvent.NOTHING
+        wake, self.state = self.state.wake, VictimChangeState(due=now + RETRY_INTERVAL)
+        return wake
+
+    def changed(self, before: Pod | ResourceClaim | None, value: KubernetesObject) -> None:
+        """Take note of an object that the cluster has taken in."""
+        if not self._queue.has_waiting(NEW_RANK):
+            return
+        if isinstance(value, Pod) and value.spec.node_name:
+            self._note(self._of_pod(before if isinstance(before, Pod) else None, value))
+        elif isinstance(value, ResourceClaim) and isinstance(before, ResourceClaim):
+            known = before.status
+            if known.allocation is not None and known.reserved_for != value.status.reserved_for:
+                self._note(ClusterEvent.VICTIMS)
+
+    def _of_pod(self, before: Pod | None, pod: Pod) -> ClusterEvent:
+        if before is None or not before.spec.node_name:
+            # It may take its queue above the quota, or make another member surplus.
+            is_counted = self._cluster.queues or self._cluster.jobs.membership(pod)
+            return ClusterEvent.VICTIMS if is_counted else ClusterEvent.NOTHING
+        if _read_for_rank(before) != _read_for_rank(pod):
+            return NEW_RANK
+        is_same = _read_for_protection(before) == _read_for_protection(pod)
+        if is_same and self._cluster.budgets:
+            is_same = (before.status.phase, is_ready(before)) == (pod.status.phase, is_ready(pod))
+        return ClusterEvent.NOTHING if is_same else ClusterEvent.VICTIMS
+
+    def _jobs_changed(self, pods: Sequence[Pod]) -> None:
+        if any(self._cluster.placements.takes_room(pod.metadata.uid) for pod in pods):
+            self._note(NEW_RANK)
+
+    def _note(self, wake: ClusterEvent) -> None:
+        if wake and self._queue.has_waiting(wake):
+            self.state = VictimChangeState(self.state.wake | wake, self.state.due)
+
+
+def _read_for_rank(pod: Pod) -> object:
+    meta = pod.metadata
+    return OwnerTerms.of(meta), meta.annotations.get(POD_GROUP_ANNOTATION), meta.owner_references
+
+
+def _read_for_protection(pod: Pod) -> object:
+    meta = pod.metadata
+    return meta.labels, meta.annotations.get(DO_NOT_DISRUPT), meta.deletion_timestamp

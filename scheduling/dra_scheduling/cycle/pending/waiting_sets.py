@@ -1,0 +1,132 @@
+"""Sets of equal jobs that wait for room. What the first of a set is refused, the others would be refused too."""
+
+import heapq
+from collections.abc import Iterator, Sequence
+from math import inf
+
+from dra_scheduling.basics.mappings import move_member
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.cycle.order import JobTurn
+from dra_scheduling.cycle.pending.queue_state import Likeness, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.jobs.members.membership import member_rank
+
+MOST_SETS = 256
+"""Every release costs a look at each set. Jobs of further kinds wait by themselves."""
+SPARE_PLACES = 16
+_HELPS_ANY_JOB = ~(ClusterEvent.POD | ClusterEvent.MEMBERS | ClusterEvent.CLAIMS | ClusterEvent.VOLUMES)
+_NEW_TERMS = ClusterEvent.NODE | ClusterEvent.SLICES | ClusterEvent.CLASSES | ClusterEvent.QUEUES | ClusterEvent.SUPPLY
+
+
+class WaitingSet:
+    """The entries of each job by the UID of its first pod."""
+
+    __slots__ = ("_line", "jobs", "likeness", "terms")
+
+    def __init__(self, likeness: Likeness, terms: SetTerms) -> None:
+        self.likeness, self.terms = likeness, terms
+        self.jobs: dict[str, list[QueueEntry]] = {}
+        self._line: list[tuple[JobTurn, str]] = []
+
+    @property
+    def first(self) -> list[QueueEntry]:
+        """The entries of the job that is first in the order of the loop."""
+        while not self._is_current(*self._line[0]):
+            heapq.heappop(self._line)
+        return self.jobs[self._line[0][1]]
+
+    def add(self, seat: SetSeat, entries: list[QueueEntry]) -> None:
+        """Take in a job."""
+        self.jobs[seat.first] = entries
+        heapq.heappush(self._line, (seat.turn, seat.first))
+        if len(self._line) > SPARE_PLACES + 2 * len(self.jobs):
+            self._line = sorted({one for one in self._line if self._is_current(*one)})
+
+    def _is_current(self, turn: JobTurn, uid: str) -> bool:
+        entries = self.jobs.get(uid)
+        return entries is not None and entries[0].seat is not None and entries[0].seat.turn == turn
+
+
+class WaitingSets:
+    """The sets of one queue of pods. `change` is what has happened since they were last looked at."""
+
+    def __init__(self, terms: Sequence[tuple[Likeness, SetTerms]], entries: Sequence[QueueEntry]) -> None:
+        self._sets = {likeness: WaitingSet(likeness, one.copy()) for likeness, one in terms}
+        self._by_owner: dict[tuple[str, str, str], set[tuple[Likeness, str]]] = {}
+        self.change = ClusterEvent.NOTHING
+        self.new_terms = ClusterEvent.NOTHING
+        """The part of `change` that is rare, and may change why a job waits."""
+        jobs: dict[SetSeat, list[QueueEntry]] = {}
+        for entry in entries:
+            if entry.seat is not None:
+                jobs.setdefault(entry.seat, []).append(entry)
+        for seat, own in jobs.items():
+            self.join(seat, own)
+
+    def __len__(self) -> int:
+        return len(self._sets)
+
+    def __iter__(self) -> Iterator[WaitingSet]:
+        return iter(self._sets.values())
+
+    @property
+    def state(self) -> tuple[tuple[Likeness, SetTerms], ...]:
+        """With the seats of the entries, the state from which they can be made again."""
+        return tuple((one.likeness, one.terms.copy()) for one in self)
+
+    def next_time(self) -> float:
+        """Return when the sets are to be looked at; infinite if there are none."""
+        return 0.0 if self.is_stirred else min([one.terms.due for one in self._sets.values()], default=inf)
+
+    def note(self, change: ClusterEvent, *, is_of_object: bool = False) -> None:
+        """Take note of a change. The end of a hold may pass for that of a node, but leaves the nodes as they are."""
+        if self._sets:
+            self.change |= change & _HELPS_ANY_JOB
+            self.new_terms |= change & _NEW_TERMS if is_of_object else ClusterEvent.NOTHING
+
+    def take_changes(self) -> tuple[ClusterEvent, ClusterEvent]:
+        """Return `change` and `new_terms`, and start both again."""
+        found = self.change, self.new_terms
+        self.change = self.new_terms = ClusterEvent.NOTHING
+        return found
+
+    @property
+    def is_stirred(self) -> bool:
+        """Whether a change may have helped a job."""
+        return bool(self.change and self._sets)
+
+    def of(self, entry: QueueEntry) -> WaitingSet | None:
+        """Return the set in which the pod waits."""
+        return None if entry.seat is None else self._sets[entry.seat.likeness]
+
+    def of_owner(self, owner: tuple[str, str, str]) -> list[QueueEntry]:
+        """Return one entry of each job with this key or controller."""
+        found = self._by_owner.get(owner)
+        return [self._sets[likeness].jobs[uid][0] for likeness, uid in sorted(found)] if found else []
+
+    def has_room_for(self, likeness: Likeness) -> bool:
+        """Whether such a job can join."""
+        return likeness in self._sets or len(self._sets) < MOST_SETS
+
+    def join(self, seat: SetSeat, entries: Sequence[QueueEntry]) -> WaitingSet:
+        """Let the pods of a job, which are in no set, wait with equal jobs; return their set."""
+        found = self._sets.get(seat.likeness)
+        if found is None:
+            found = self._sets[seat.likeness] = WaitingSet(seat.likeness, SetTerms())
+        for entry in entries:
+            entry.seat = seat
+        for owner in seat.owners:
+            move_member(self._by_owner, (seat.likeness, seat.first), None, owner)
+        found.add(seat, sorted(entries, key=lambda one: (one.uid != seat.first, member_rank(one.pod))))
+        return found
+
+    def leave(self, seat: SetSeat) -> list[QueueEntry]:
+        """Take a job out of its set, and return its entries."""
+        found = self._sets[seat.likeness]
+        entries = found.jobs.pop(seat.first)
+        for entry in entries:
+            entry.seat = None
+        for owner in seat.owners:
+            move_member(self._by_owner, (seat.likeness, seat.first), owner, None)
+        if not found.jobs:
+            del self._sets[seat.likeness]
+        return entries

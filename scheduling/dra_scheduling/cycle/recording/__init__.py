@@ -1,0 +1,1 @@
+"""Records what a loop observes and decides, and replays it."""

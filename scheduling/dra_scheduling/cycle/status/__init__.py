@@ -1,0 +1,1 @@
+"""What waiting jobs are shown: status, queue position and expected start. No decision depends on it."""

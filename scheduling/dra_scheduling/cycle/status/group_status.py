@@ -1,0 +1,213 @@
+"""The state of a group as people see it: in its status, in metrics and in `dra gangs`."""
+
+import math
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_scheduling.basics.reasons import Refusal
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.decisions import PodCondition
+from dra_scheduling.cycle.status.fault_messages import fault_condition
+from dra_scheduling.cycle.status.kai_conditions import reason_details, scheduling_condition
+from dra_scheduling.cycle.status.queue_positions import IN_LINE, line_condition
+from dra_scheduling.gangs.topology_domains import levels_of
+from dra_scheduling.jobs import staleness
+from dra_scheduling.jobs.failed_starts import NEVER_READY
+from dra_scheduling.jobs.job import COMPOSITE_GROUP, Job, JobKey
+from dra_scheduling.jobs.job_index import has_completed
+from dra_scheduling.jobs.members.membership import NOT_CREATED
+from dra_scheduling.jobs.members.reached_minimums import REACHED, reached_minimums
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.jobs.sources.composite_podgroups import object_of
+from dra_scheduling.model.conditions import Condition, condition_of, with_condition, without_condition
+from dra_scheduling.model.crds.podgroups import GroupResources, LinePlace, PodGroupStatus, ReasonDetails
+from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS, KubernetesPodGroupStatus
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
+from dra_scheduling.queues.queue_status import quantities
+from dra_scheduling.state.assignments import Nominated
+
+SCHEDULED, UNSCHEDULABLE = "Scheduled", "Unschedulable"
+NO_PODS, BEING_BOUND, PENDING, INCOMPLETE = "NoPods", "GangBeingBound", "Pending", "GangIncomplete"
+PASSING_REASONS = frozenset({NO_PODS, BEING_BOUND, PENDING, INCOMPLETE, "ClaimNotCreated"})
+"""Every gang goes through these on its way."""
+
+
+class GroupReport(msgspec.Struct, frozen=True, kw_only=True):
+    """The numbers are pods. The conditions have no times; `disruption` is set once the group is chosen as a victim."""
+
+    key: JobKey
+    uid: str
+    placed: int
+    pending: int
+    scheduled: Condition
+    stale: Condition | None
+    resources: GroupResources
+    details: ReasonDetails | None = None
+    disruption: Condition | None = None
+    reached: Condition | None = None
+    fault: Condition | None = None
+    never_ready: Condition | None = None
+    line: LinePlace | None = None
+    """Of a waiting group; None as long as its place has not been worked out."""
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether pods of its minimum are pending."""
+        return bool(self.pending) and not self.scheduled.is_true
+
+
+def group_report(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> GroupReport:
+    """Return the report on a group, given the latest decisions about pending pods."""
+    jobs = cluster.jobs
+    report = _report(cluster, job, jobs.members(job), waiting)
+    may_be_stale = job.is_gang and staleness.grace_of(job) < math.inf
+    reached = reached_minimums(jobs, job, cluster.reached_minimums.get(job.key)) if may_be_stale else None
+    if reached is None:
+        return report
+    return replace(report, stale=staleness.stale_condition(jobs, job, reached), reached=reached.condition)
+
+
+def child_reports(cluster: Cluster, job: Job, waiting: Mapping[ObjectKey, PodCondition]) -> Iterator[GroupReport]:
+    """Yield a report on each group below a CompositePodGroup."""
+    jobs, by_leaf = cluster.jobs, dict[str, list[Pod]]()
+    for pod in jobs.members(job):
+        by_leaf.setdefault(jobs.leaf_of(job, pod), []).append(pod)
+    for group in (one for child in job.root.children for one in child.walk()):
+        key = object_of(job, group.name)
+        part = replace(job, key=key, uid=jobs.groups[key].metadata.uid, root=replace(group, name=""))
+        yield _report(cluster, part, [pod for leaf in group.leaves() for pod in by_leaf.get(leaf.name, ())], waiting)
+
+
+def _report(
+    cluster: Cluster, job: Job, members: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]
+) -> GroupReport:
+    members = [pod for pod in members if not is_stand_in(pod)]
+    placed = [pod for pod in members if cluster.placements.is_committed(pod.key) and not pod.metadata.is_deleting]
+    pending = [pod for pod in members if not (pod.spec.node_name or pod.is_finished or pod.metadata.is_deleting)]
+    pending = [pod for pod in pending if not cluster.placements.is_committed(pod.key)]
+    completed = list(filter(has_completed, members))
+    scheduled = _progress(cluster, job, [*placed, *completed], pending) or _why_pending(cluster, pending, waiting)
+    return GroupReport(
+        key=job.key,
+        uid=job.uid,
+        placed=len(placed),
+        pending=len(pending),
+        scheduled=scheduled,
+        stale=None,
+        resources=_resources(cluster, job, placed, pending),
+        details=reason_details(cluster, job, scheduled, pending),
+        fault=fault_condition(cluster, members),
+        never_ready=cluster.failed_starts.condition(job),
+    )
+
+
+def _progress(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> Condition | None:
+    """Return the condition `Scheduled`, unless it depends on why the pending pods are refused."""
+    gone = cluster.jobs.completed_and_gone(job)
+
+    def reach_minimum(pods: Sequence[Pod]) -> bool:
+        return bool(pods) and job.root.is_satisfied(gone + Counter(cluster.jobs.leaf_of(job, pod) for pod in pods))
+
+    if job.fault is None and reach_minimum(placed):
+        if reach_minimum([pod for pod in placed if pod.spec.node_name]):
+            return Condition(SCHEDULED, "True", SCHEDULED, "the minimum is bound")
+        return Condition(SCHEDULED, "False", BEING_BOUND, "the minimum has its nodes and is being bound")
+    levels = (levels_of(cluster, job, one.constraint) for one in job.root.walk() if one.constraint.is_set)
+    if fault := job.fault or next((one for one in levels if isinstance(one, Refusal)), None):
+        return Condition(SCHEDULED, "False", fault.reason, fault.message)
+    if not placed and not pending:
+        return Condition(SCHEDULED, "False", NO_PODS, f"no active pod in namespace {job.key.namespace} belongs to it")
+    if not reach_minimum(alive := [*placed, *pending]):
+        return Condition(
+            SCHEDULED, "False", INCOMPLETE, f"only {staleness.progress(cluster.jobs, job, '', alive)} exist"
+        )
+    return None
+
+
+def _refused(pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+    for pod in pending:
+        outcome = waiting.get(pod.key)
+        if outcome is not None and outcome.pod.metadata.uid == pod.metadata.uid:
+            has_reason = outcome.reasons and not isinstance(outcome, Nominated)
+            reason = outcome.reasons[0].reason if has_reason else type(outcome).__name__
+            # The group exists by now, and the pod is about to be decided again.
+            if reason != NOT_CREATED:
+                return Condition(SCHEDULED, "False", reason, outcome.message)
+    return Condition(SCHEDULED, "False", PENDING, "no decision yet")
+
+
+def _why_pending(cluster: Cluster, pending: Sequence[Pod], waiting: Mapping[ObjectKey, PodCondition]) -> Condition:
+    """Prefer a failed bind to the passing reasons that members give while they back off from it."""
+    refused = _refused(pending, waiting)
+    for pod in pending if refused.reason in PASSING_REASONS else ():
+        if why := cluster.placements.bind_failure(pod):
+            return Condition(SCHEDULED, "False", "BindFailed", f"pod {pod.metadata.name} was not bound: {why}")
+    return refused
+
+
+def _resources(cluster: Cluster, job: Job, placed: Sequence[Pod], pending: Sequence[Pod]) -> GroupResources:
+    if not cluster.queues:
+        return GroupResources()
+    held = +Counter(cluster.charges.held_by(placed))
+    requested = quantities(held + Counter(cluster.charges.demand(pending)))
+    return GroupResources(requested, quantities(held), {} if job.is_preemptible else quantities(held))
+
+
+def pod_group_status(report: GroupReport, before: PodGroupStatus, now: str) -> PodGroupStatus:
+    """Return the status of a PodGroup of ours. Conditions of others stay; `now` is RFC 3339."""
+    conditions = with_condition(before.conditions, replace(report.scheduled, last_transition_time=now))
+    noted = condition_of(conditions, staleness.STALE)
+    # The grace period of the whole gang does not start with that of a subgroup.
+    if noted is not None and (report.stale is None or staleness.part_of(report.stale) != staleness.part_of(noted)):
+        conditions = without_condition(conditions, staleness.STALE)
+    if report.stale is not None:
+        conditions = with_condition(conditions, replace(report.stale, last_transition_time=now))
+    if report.reached is None:
+        conditions = without_condition(conditions, REACHED)
+    else:
+        conditions = with_condition(conditions, replace(report.reached, last_transition_time=now))
+    conditions = _with_place(_with_fault(conditions, report, now), report, now)
+    if not report.is_waiting:
+        return PodGroupStatus(conditions, (), report.resources)
+    why = condition_of(conditions, SCHEDULED) or report.scheduled
+    unschedulable = scheduling_condition(why, report.details, before.scheduling_conditions)
+    return PodGroupStatus(conditions, (unschedulable,), report.resources, report.line or before.line)
+
+
+def _with_fault(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
+    for kind, found in ((DEVICE_FAULT, report.fault), (NEVER_READY, report.never_ready)):
+        if found is None:
+            conditions = without_condition(conditions, kind)
+        else:
+            conditions = with_condition(conditions, replace(found, last_transition_time=now))
+    return conditions
+
+
+def _with_place(conditions: tuple[Condition, ...], report: GroupReport, now: str) -> tuple[Condition, ...]:
+    if not report.is_waiting:
+        return without_condition(conditions, IN_LINE)
+    if report.line is None:
+        return conditions
+    return with_condition(conditions, replace(line_condition(report.line), last_transition_time=now))
+
+
+def kubernetes_conditions(
+    report: GroupReport, before: KubernetesPodGroupStatus, version: str, now: str
+) -> tuple[Condition, ...]:
+    """Return the conditions of a PodGroup of Kubernetes in that API version. Once scheduled, it stays so."""
+    conditions, kind = before.conditions, SCHEDULED_CONDITIONS[version]
+    kind, invalid = (f"Composite{kind}", "Invalid") if report.key.kind == COMPOSITE_GROUP else (kind, "SchedulerError")
+    known = condition_of(conditions, kind)
+    if (known is None or not known.is_true) and (report.is_waiting or report.scheduled.is_true):
+        reason = {SCHEDULED: SCHEDULED, "PodGroupInvalid": invalid}.get(report.scheduled.reason, UNSCHEDULABLE)
+        new = replace(report.scheduled, type=kind, reason=reason, last_transition_time=now)
+        conditions = with_condition(conditions, new)
+    conditions = _with_place(_with_fault(conditions, report, now), report, now)
+    if report.disruption is not None:
+        return with_condition(conditions, replace(report.disruption, last_transition_time=now))
+    return without_condition(conditions, DISRUPTION_TARGET) if report.scheduled.is_true else conditions

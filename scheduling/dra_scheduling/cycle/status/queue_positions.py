@@ -1,0 +1,85 @@
+"""What each waiting job is told: its place in line, its expected start and its reservation."""
+
+import re
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import in_short
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.status.expected_starts import FORECAST_STEPS, Forecast, forecast
+from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, waiting_line
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.conditions import Condition, condition_of
+from dra_scheduling.model.crds.podgroups import LinePlace, PodGroup
+from dra_scheduling.model.ids import ObjectKey
+
+IN_LINE, RESERVED, UNRESERVED = "InLine", "RoomReserved", "NoRoomReserved"
+SHOWN_NODES = 5
+TOLERANCE, LEAST_SHIFT = 0.2, 300.0
+"""A place is told again once its position, or the wait that is left, has changed by a fifth; a time by five minutes."""
+_MESSAGE = re.compile(
+    r"position ([0-9]{1,9}) in line(?:; expected to start by ([^;]+))?(?:; has reserved (.+?)(?: and [0-9]+ more)?)?"
+)
+
+
+class LinePlaces(NamedTuple):
+    """The waiting jobs, the place of each, and the forecast that their times are from."""
+
+    jobs: dict[JobKey, WaitingJob]
+    places: dict[JobKey, LinePlace]
+    forecast: Forecast
+
+
+def line_places(cluster: Cluster, now: float, reserve_after: float, steps: int = FORECAST_STEPS) -> LinePlaces:
+    """Return the place of every waiting job. The arguments are those of `forecast`."""
+    line = waiting_line(cluster)
+    found = forecast(cluster, line.values(), now, reserve_after, steps)
+    starts = found.starts or {}
+    return LinePlaces(line, {key: place_of(cluster, one, starts, now) for key, one in line.items()}, found)
+
+
+def place_of(cluster: Cluster, waiting: WaitingJob, starts: Mapping[ObjectKey, float], now: float) -> LinePlace:
+    """Return the place of one job, given the `starts` of a forecast."""
+    reservation = cluster.reservations.of(waiting.job.key)
+    start = min((starts[pod.key] for pod in waiting.pods if pod.key in starts), default=None)
+    if reservation is not None and reservation.free_at is not None:
+        start = max(reservation.free_at, now)
+    nodes = () if reservation is None else reservation.nodes
+    return LinePlace(waiting.position, "" if start is None else time_of(start), nodes)
+
+
+def is_outdated(told: LinePlace | None, place: LinePlace, now: float) -> bool:
+    """Whether a place differs enough from the one that was told to be worth a write.
+
+    Each start moves the whole line up by one. So a job that begins at position n is told O(log n) positions.
+    """
+    if told is None or told.reserved_nodes != place.reserved_nodes:
+        return True
+    if abs(told.position - place.position) >= TOLERANCE * told.position:
+        return True
+    if not (told.expected_start and place.expected_start):
+        return told.expected_start != place.expected_start
+    before, start = seconds_of(told.expected_start), seconds_of(place.expected_start)
+    return abs(start - before) > max(TOLERANCE * (min(before, start) - now), LEAST_SHIFT)
+
+
+def line_condition(place: LinePlace) -> Condition:
+    """Return the place as a condition, which the groups of Kubernetes and the CRDs of KAI can store."""
+    parts = [f"position {place.position} in line"]
+    if place.expected_start:
+        parts.append(f"expected to start by {place.expected_start}")
+    if place.reserved_nodes:
+        parts.append(f"has reserved {in_short(place.reserved_nodes, SHOWN_NODES)}")
+    return Condition(IN_LINE, "True", RESERVED if place.reserved_nodes else UNRESERVED, "; ".join(parts))
+
+
+def stored_place(cluster: Cluster, key: JobKey) -> LinePlace | None:
+    """Return the place in a group's status. Where only the condition was stored, the first few nodes are known."""
+    group = cluster.jobs.groups.get(key)
+    if isinstance(group, PodGroup) and group.status.line is not None:
+        return group.status.line
+    condition = None if group is None else condition_of(group.status.conditions, IN_LINE)
+    if condition is None or (written := _MESSAGE.fullmatch(condition.message)) is None:
+        return None
+    return LinePlace(int(written[1]), written[2] or "", tuple(written[3].split(", ")) if written[3] else ())

@@ -1,0 +1,47 @@
+"""The jobs that wait in each queue, in the order in which the scheduler tries them."""
+
+from typing import NamedTuple
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobTurn
+from dra_scheduling.jobs.job import Job, JobKey
+from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
+from dra_scheduling.model.pods import Pod
+
+
+class WaitingJob(NamedTuple):
+    """A job with its pending pods. `position` counts from 1 in its queue, or in the cluster if that has no Queues."""
+
+    job: Job
+    position: int
+    pods: list[Pod]
+
+    @property
+    def since(self) -> str:
+        """When the oldest of the pods was created."""
+        return min(pod.metadata.creation_timestamp for pod in self.pods)
+
+
+def waiting_line(cluster: Cluster) -> dict[JobKey, WaitingJob]:
+    """Return the jobs that have pending pods; those of one queue are in the order of their positions."""
+    positions, lengths = JobPositions(cluster), dict[str, int]()
+    pending = (pod for pod in cluster.placements.pods.values() if cluster.is_pending(pod) and not is_stand_in(pod))
+    found: dict[JobKey, WaitingJob] = {}
+    for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.turn(pod, 0.0))):
+        job = cluster.jobs.job_of(pod)
+        if job.key not in found:
+            queue = line_of(cluster, job)
+            lengths[queue] = lengths.get(queue, 0) + 1
+            found[job.key] = WaitingJob(job, lengths[queue], [])
+        found[job.key].pods.append(pod)
+    return found
+
+
+def line_of(cluster: Cluster, job: Job) -> str:
+    """Return the queue in whose line the job waits. Without Queues there is one line, which has no name."""
+    return job.queue if cluster.queues else NO_QUEUE
+
+
+def _within_its_queue(turn: JobTurn) -> tuple[object, ...]:
+    # Pods for which a node was made have no queue in their turn, and so come first.
+    return (turn.queue != NO_QUEUE, *turn[1:])

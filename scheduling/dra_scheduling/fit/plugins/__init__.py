@@ -1,0 +1,1 @@
+"""The rules, one in each file, named as kube-scheduler's plugins where it has one."""

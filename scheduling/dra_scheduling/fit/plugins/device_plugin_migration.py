@@ -1,0 +1,66 @@
+"""A device plugin and a DRA driver for the same hardware do not know which devices the other one has given out.
+
+Neither does the API: it has only a number for a device plugin. When a node changes from one to the other, the new one
+must therefore not be used until all pods that were served by the old one have ended.
+"""
+
+from collections.abc import Sequence
+from typing import ClassVar
+
+from dra_scheduling.allocation.claims.validation import class_selector_texts
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.devices.selections import selection
+from dra_scheduling.fit.host import ResourceHost
+from dra_scheduling.fit.rule import ResourceRule, RuleView, Wanted
+from dra_scheduling.model.pods import Pod
+from kube_cel import CompileError
+
+WAKE = ClusterEvent.ROOM | ClusterEvent.NODE | ClusterEvent.CLASSES | ClusterEvent.SLICES
+
+
+class DevicePluginMigration(ResourceRule[bool]):
+    """Keeps pods from devices that may be in use through the other mechanism. kube-scheduler has no such plugin."""
+
+    name: ClassVar[str] = "DevicePluginMigration"
+    signs_only_spec: ClassVar[bool] = True
+    # It reads more only of a migrating node, and such a node shares its signature with no other.
+    reads_only_room: ClassVar[bool] = True
+
+    def signature(self, _: Pod, _view: RuleView) -> object:
+        """Return nothing: requests and claims are already part of the class."""
+        return None
+
+    def prepare(self, wanted: Wanted, _: RuleView) -> bool | None:
+        """Return True if the pods may need devices, else None."""
+        return wanted.has_devices or None
+
+    def fit(self, _: object, host: ResourceHost) -> Sequence[Refusal]:
+        """Refuse if the pod could get a device behind a resource that the host is migrating."""
+        for name in host.migrating:
+            if host.need.node.get(name):
+                return (_refusal(name, "DRA", "the device plugin"),)
+            if not host.offers(name) and _may_allocate(name, host):
+                return (_refusal(name, "the device plugin", "DRA"),)
+        return ()
+
+
+def _may_allocate(name: str, host: ResourceHost) -> bool:
+    """Whether the pod's claims may get devices of a driver that serves the resource on the host.
+
+    Drivers are compared and not devices, because a partition is another device on the same hardware.
+    """
+    query, serving = host.need.query, host.classes.serving(name)
+    if query is None or serving is None:
+        return False
+    try:
+        served = selection(class_selector_texts(serving))
+    except CompileError:
+        # A broken class rules out no driver.
+        served = selection(())
+    wanted = [ask.alternative.wish.selection for asks in query.asks for ask in asks if not ask.alternative.is_admin]
+    return any(one.may_select(driver) for driver in filter(served.may_select, host.drivers()) for one in wanted)
+
+
+def _refusal(name: str, old: str, new: str) -> Refusal:
+    message = f"pods that got {name} from {old} must end first, or {new} could give out their devices again"
+    return Refusal(reason="DevicePluginMigration", message=message, wake=WAKE)

@@ -1,0 +1,80 @@
+"""Keeps pods off the room that is reserved for a job which has waited long, unless they end before it is free."""
+
+from typing import ClassVar, NamedTuple
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.basics.times import time_of
+from dra_scheduling.fit.host import Host
+from dra_scheduling.fit.pod_needs import ExtendedNeed
+from dra_scheduling.fit.reserved_nodes import ReservedNodes
+from dra_scheduling.fit.rule import Rule, RuleView, Wanted
+from dra_scheduling.model.crds.holds import Hold, ReservedRoom
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.state.node_state import NodeState
+
+NODE_RESERVED = "NodeReserved"
+MAY_PASS = ClusterEvent.NODE | ClusterEvent.QUEUES | ClusterEvent.SHARES | ClusterEvent.CHARGES
+"""The end of a reservation counts as a change of its nodes. A job also passes once it is within its queue's share."""
+
+
+class _Closed(NamedTuple):
+    """The reservations that keep such pods out, by number."""
+
+    nodes: ReservedNodes
+    numbers: frozenset[int]
+    wanted: Wanted
+
+
+class Reservation(Rule[_Closed]):
+    """A pod that does not pass may still have what the reserving job leaves over: other room, and other pools."""
+
+    name: ClassVar[str] = "Reservation"
+    part_of: ClassVar[str] = "NodeResourcesFit"
+    follows_room: ClassVar[bool] = True
+
+    def signature(self, pod: Pod, view: RuleView) -> list[int] | None:
+        """Return the numbers of the reservations that keep the pod out. They are reused, and so are the classes."""
+        nodes = view.reservations
+        return (nodes.closed_to(pod) or None) if nodes is not None and nodes.terms else None
+
+    def prepare(self, wanted: Wanted, view: RuleView) -> _Closed | None:
+        """Return the live reservations and those that are closed to such pods, None if there are none."""
+        numbers = self.signature(wanted.pod, view)
+        return _Closed(view.reservations, frozenset(numbers), wanted) if numbers and view.reservations else None
+
+    def filter(self, prepared: _Closed, host: Host) -> Refusal | None:
+        """Return the refusal of a node on which the pod could delay the reserving job."""
+        nodes, name = prepared.nodes, host.node.name
+        hold = nodes.on(name)
+        if hold is None or (room := hold.reservation) is None or room.terms.number not in prepared.numbers:
+            return None
+        state = nodes.sources.nodes.get(name)
+        need = state and prepared.wanted.needs.on(state.offered, nodes.sources.classes)
+        if state is None or not isinstance(need, ExtendedNeed):
+            return None
+        if (room.has_ports and prepared.wanted.ports) or _shares_pool(nodes, need, room, state):
+            return _refusal(hold, room, MAY_PASS)
+        return None if _is_left_over(need, room, state) else _refusal(hold, room, MAY_PASS | ClusterEvent.ROOM)
+
+
+def _shares_pool(nodes: ReservedNodes, need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
+    if need.query is None:
+        return False
+    pools = (pool for pool in nodes.sources.pools.on_node(state.place) if str(pool.key) in room.pools)
+    return any(pool.verdict(wish).usable for pool in pools for wish in need.query.wishes)
+
+
+def _is_left_over(need: ExtendedNeed, room: ReservedRoom, state: NodeState) -> bool:
+    """Whether the node has room for the pod beside the reserving job, once the awaited pods are gone."""
+    awaited = [charge.amounts for uid in room.awaited if (charge := state.charges.get(uid))]
+    return all(
+        state.free.get(name, 0) + sum(one.get(name, 0) for one in awaited) >= room.amounts[name] + amount
+        for name, amount in need.node.items()
+        if amount and name in room.amounts and name in state.offered
+    )
+
+
+def _refusal(hold: Hold, room: ReservedRoom, wake: ClusterEvent) -> Refusal:
+    until = room.terms.lent_until
+    lent = "" if until is None else f", except for jobs that end by {time_of(until)}"
+    return Refusal(reason=NODE_RESERVED, message=f"reserved {hold.reason}{lent}", wake=wake)

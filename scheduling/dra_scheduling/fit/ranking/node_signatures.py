@@ -1,0 +1,227 @@
+"""The nodes of a cluster sorted into kinds: those of one kind give any pod the same verdict, so one is asked for all.
+
+A kind is what a node offers and has left, the state of its devices, its taints, and the labels that rules have read so
+far. Each kind has a slot, and sets of kinds are masks. One index serves all classes of pods (`signature_ranking`).
+"""
+
+from bisect import bisect_left, insort
+from collections.abc import Hashable, Iterable, Mapping
+from functools import cached_property
+from weakref import WeakKeyDictionary
+
+from dra_scheduling.allocation.claims.query import ClaimQuery
+from dra_scheduling.basics.bit_planes import BitPlanes
+from dra_scheduling.devices.device_states import DeviceState, DeviceStates
+from dra_scheduling.devices.selections import DeviceCriteria
+from dra_scheduling.fit.node_host import ClaimDevices
+from dra_scheduling.fit.ranking.signature_verdicts import KindAnswers, KindFindings, KindMask
+from dra_scheduling.fit.scoring.device_waste import BySource, DeviceWaste, PodMix
+from dra_scheduling.state.change_log import ChangeLog, Everything
+from dra_scheduling.state.hold_book import HoldBook
+from dra_scheduling.state.node_state import NodeState
+from kube_cel.reads import Read
+
+MOST_READ = 16
+"""Labels and attributes that may tell kinds apart. Each new one sorts all nodes anew, and users choose them."""
+
+
+class NodeKind:
+    """Nodes in one state, by name. `stamp` is new whenever the kind has to be ranked anew, and 0 once it is gone."""
+
+    __slots__ = ("devices", "key", "names", "offered", "slot", "stamp", "supply")
+
+    def __init__(self, key: Hashable, slot: int, offered: frozenset[str], devices: DeviceState | None) -> None:
+        self.key, self.slot, self.offered, self.devices = key, slot, offered, devices
+        self.names: list[str] = []
+        self.stamp = 0
+        self.supply: BySource = ()
+        """What `DeviceWaste` measures of it, by the mix at its stamp."""
+
+    def first(self, nodes: Mapping[str, NodeState]) -> NodeState:
+        """Return the node that answers for all."""
+        return nodes[self.names[0]]
+
+    def seen_by(self, query: ClaimQuery) -> Hashable:
+        """Return a value that is equal for kinds whose devices answer these claims alike."""
+        return self.devices if query.lone is None or self.devices is None else self.devices.seen_by(query.lone)
+
+
+class NodeKinds:
+    """Follows the change log, outside of statements. It costs nothing before the first `update`."""
+
+    def __init__(
+        self,
+        nodes: Mapping[str, NodeState],
+        devices: ClaimDevices,
+        changes: ChangeLog,
+        holds: HoldBook,
+        waste: DeviceWaste,
+    ) -> None:
+        self.nodes, self.devices, self.waste = nodes, devices, waste
+        self._changes, self._holds = changes, holds
+        self._mix: PodMix = ()
+        self._is_by_node = False
+        self.by_slot: list[NodeKind] = []
+        self.present: KindMask = 0
+        self.special: KindMask = 0
+        """Single nodes that all rules have to judge: held ones, migrating ones, and those with unusual devices."""
+        self.guarded: KindMask = 0
+        self.by_offered: dict[frozenset[str], KindMask] = {}
+        self.sizes = BitPlanes()
+        """The number of nodes of each kind."""
+        self._stamp = 0
+        self._answers = WeakKeyDictionary[ClaimQuery, KindAnswers]()
+        self._states = DeviceStates(devices.pools, devices.ledger)
+        self._labels: tuple[str, ...] = ()
+        self._cursor = -1
+        self._by_key: dict[Hashable, NodeKind] = {}
+        self._of_node: dict[str, NodeKind] = {}
+        self._vacant: list[int] = []
+        self._stamps = BitPlanes()
+        self._free: dict[str, BitPlanes] = {}
+
+    @cached_property
+    def apart(self) -> "NodeKinds":
+        """Another index, in which each node is a kind of its own. Room and devices are still judged by masks."""
+        found = NodeKinds(self.nodes, self.devices, self._changes, self._holds, self.waste)
+        found._is_by_node = True
+        return found
+
+    def get_ready(self) -> bool:
+        """Follow what scores read of devices; return False if kinds cannot be relied on now.
+
+        The log must name every change for good, which it does not in a trial or once a device of many nodes is taken.
+        """
+        if self._changes.start is not None or self._changes.shared_takes:
+            return False
+        waste = self.waste
+        if self._mix is not waste.mix and self.tell_apart(
+            (), [one for each in waste.sought.values() for one, _ in each]
+        ):
+            self._mix = waste.mix
+            for answers in self._answers.values():
+                answers.takings.clear()
+        return self._mix is waste.mix
+
+    @property
+    def is_behind(self) -> bool:
+        """Whether `update` has anything to do."""
+        return self._cursor != self._changes.end
+
+    def tell_apart(self, labels: Iterable[str], wishes: Iterable[DeviceCriteria]) -> bool:
+        """Let kinds differ in these labels and in what these selectors read; return False if that is too much."""
+        reads: set[Read] = set(self._states.reads)
+        for program in (program for wish in wishes for program in wish.selection.programs):
+            if program.reads is None:
+                return False
+            reads.update(read for read in program.reads if read[0] == "attributes")
+        names = tuple(sorted({*self._labels, *labels}))
+        if len(names) + len(reads) > MOST_READ:
+            return False
+        if names != self._labels or reads != self._states.reads:
+            self._labels, self._cursor = names, -1
+            self._states = DeviceStates(self.devices.pools, self.devices.ledger, frozenset(reads))
+        return True
+
+    def update(self) -> None:
+        """Sort the nodes that have changed."""
+        if not self.is_behind:
+            return
+        changed = self._changes.since(self._cursor)
+        self._cursor = self._changes.end
+        if changed is not Everything.EVERYTHING:
+            for name in sorted(changed):
+                self._sort(name)
+            return
+        for name in sorted({*self._of_node, *self.nodes}):
+            self._sort(name)
+        # Scores may be other ones, although no node looks different.
+        for kind in self._by_key.values():
+            self._restamp(kind)
+
+    def free(self, resource: str) -> BitPlanes:
+        """Return what each kind has left of a resource."""
+        planes = self._free.get(resource)
+        if planes is None:
+            if len(self._free) >= MOST_READ:
+                self._free.clear()
+            planes = self._free[resource] = BitPlanes()
+            for kind in self._by_key.values():
+                planes.put(kind.slot, max(kind.first(self.nodes).free.get(resource, 0), 0))
+        return planes
+
+    def refresh(self, findings: KindFindings) -> None:
+        """Drop the findings about kinds that are gone or have a new stamp."""
+        valid = findings.asked & self.present
+        if findings.stamp != self._stamp:
+            valid ^= self._stamps.at_least(findings.stamp + 1, valid)
+        findings.keep_only(valid, self._stamp)
+
+    def answers_to(self, query: ClaimQuery) -> KindAnswers:
+        """Return what kinds are known to answer to claims. Classes that differ in anything else share it."""
+        found = self._answers.get(query)
+        if found is None:
+            found = self._answers[query] = KindAnswers()
+        self.refresh(found)
+        return found
+
+    def _sort(self, name: str) -> None:
+        state, before = self.nodes.get(name), self._of_node.get(name)
+        if state is None:
+            self._states.forget(name)
+            if before is not None:
+                self._leave(self._of_node.pop(name), name)
+            return
+        devices = None if state.migrating or name in self._holds.nodes else self._states.of(state.place)
+        key = object() if devices is None or self._is_by_node else self._key_of(state, devices)
+        if before is not None:
+            if before.key == key:
+                return
+            self._leave(before, name)
+        kind = self._of_node[name] = self._by_key.get(key) or self._new_kind(key, state, devices)
+        insort(kind.names, name)
+        self.sizes.put(kind.slot, len(kind.names))
+        # Among equal scores the first name wins, so a kind moves up with it.
+        if kind.names[0] == name:
+            self._restamp(kind)
+
+    def _key_of(self, state: NodeState, devices: DeviceState) -> Hashable:
+        node = state.node
+        guards = state.is_guarded and (node.spec.taints, node.spec.unschedulable, node.is_being_set_up)
+        return state.signature, devices, guards, *map(node.metadata.labels.get, self._labels)
+
+    def _new_kind(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> NodeKind:
+        slot = self._vacant.pop() if self._vacant else len(self.by_slot)
+        kind = self._by_key[key] = NodeKind(key, slot, state.offered, devices)
+        self.by_slot[slot : slot + 1] = (kind,)
+        bit = 1 << slot
+        self.present |= bit
+        self.by_offered[state.offered] = self.by_offered.get(state.offered, 0) | bit
+        if devices is None:
+            self.special |= bit
+        if state.is_guarded:
+            self.guarded |= bit
+        for resource, planes in self._free.items():
+            planes.put(slot, max(state.free.get(resource, 0), 0))
+        return kind
+
+    def _leave(self, kind: NodeKind, name: str) -> None:
+        del kind.names[bisect_left(kind.names, name)]
+        if kind.names:
+            self.sizes.put(kind.slot, len(kind.names))
+            return
+        others = ~(1 << kind.slot)
+        self.present &= others
+        self.special &= others
+        self.guarded &= others
+        self.by_offered[kind.offered] &= others
+        if not self.by_offered[kind.offered]:
+            del self.by_offered[kind.offered]
+        del self._by_key[kind.key]
+        self._vacant.append(kind.slot)
+        kind.stamp = 0
+
+    def _restamp(self, kind: NodeKind) -> None:
+        kind.stamp = self._stamp = self._stamp + 1
+        self._stamps.put(kind.slot, kind.stamp)
+        kind.supply = ()

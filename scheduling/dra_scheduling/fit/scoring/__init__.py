@@ -1,0 +1,1 @@
+"""How good a feasible node is for a pod: the terms of a score, and the profiles that combine them."""

@@ -1,0 +1,1 @@
+"""Which pods belong to a job, how many it has, and how many it needs."""

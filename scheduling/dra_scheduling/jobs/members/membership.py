@@ -1,0 +1,210 @@
+"""Which job a pod belongs to. This follows from the pod and its owners; nothing is written to it."""
+
+import re
+from collections.abc import Mapping
+from enum import Enum, auto
+from typing import NamedTuple
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.jobs.families.family import MemberPlace, subgroup_name
+from dra_scheduling.jobs.families.leader_worker_set import LEADER, WORKERS
+from dra_scheduling.jobs.job import KUBERNETES_GROUP, LONE_POD, Job, JobKey
+from dra_scheduling.jobs.owners.job_labels import OwnerTerms
+from dra_scheduling.jobs.owners.owner_index import Lineage
+from dra_scheduling.jobs.owners.owner_kinds import GroupedBy, family_of, is_vital, labelled_family, owner_kind
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.crds.podgroups import (
+    DEFAULT_QUEUE,
+    POD_GROUP_ANNOTATION,
+    QUEUE_LABEL,
+    SUBGROUP_LABEL,
+    TASK_PRIORITY_LABEL,
+    PodGroup,
+    PriorityClass,
+)
+from dra_scheduling.model.kubernetes_groups import SCHEDULED_CONDITIONS
+from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod, Rank
+
+__all__ = [
+    "GROUP_PREFIX", "LAST_TASK", "LEADER", "LONGEST_OWNER_NAME", "NOT_CREATED", "WORKERS", "GroupSource", "Grouping",
+    "Membership", "class_name", "gang_by_owners", "group_key", "has_completed", "is_relay", "lone_job", "member_rank",
+    "membership_of", "missing_group", "queue_relay", "relay_key", "subgroup_name", "task_order",
+]  # fmt: skip
+
+LONGEST_OWNER_NAME = 200
+"""This leaves room for a UID and an index within the 253 characters of a name."""
+GROUP_PREFIX = "pg-"
+NOT_CREATED = "PodGroupNotCreated"
+LAST_TASK = 10**18
+_TASK_PRIORITY = re.compile(r"[0-9]{1,17}")
+
+
+class Grouping(Enum):
+    """Whether owners make gangs of their pods."""
+
+    OFF = "off"
+    SNAPSHOT = "snapshot"
+    """They do, and an owner that is not known does not exist."""
+    WATCHED = "watched"
+    """They do, and a pod may be seen before its owner."""
+
+
+class GroupSource(Enum):
+    """Where a group comes from, which decides what its pods do while there is no object."""
+
+    USER = auto()
+    """The pod names it, and waits."""
+    OWNER = auto()
+    """The role `podgroups` writes it, and the pod waits."""
+    UNSEEN_OWNER = auto()
+    """The pod waits until its owner is known."""
+    MEMORY = auto()
+    """Without an object the group follows from its pods."""
+
+
+class Membership(NamedTuple):
+    """The group of a pod, which need not exist, its subgroup there, and its replica index in that subgroup."""
+
+    job: JobKey
+    source: GroupSource = GroupSource.USER
+    owner: OwnerReference = OwnerReference()
+    subgroup: str = ""
+    replica: int = 0
+    place: MemberPlace = MemberPlace()
+    """What the family of its workload says of it."""
+
+
+def membership_of(pod: Pod, lineage: Lineage, grouping: Grouping) -> Membership | None:
+    """Return the pod's group, None for a lone pod. A PodGroup of ours wins over one of Kubernetes."""
+    meta = pod.metadata
+    if name := meta.annotations.get(POD_GROUP_ANNOTATION):
+        return Membership(JobKey(meta.namespace, name), subgroup=meta.labels.get(SUBGROUP_LABEL, ""))
+    terms = lineage.terms.over(OwnerTerms.of(meta))
+    if lineage.subject is not None and grouping is not Grouping.OFF and terms.skip != "true":
+        if lineage.unseen is not None and grouping is Grouping.WATCHED and not pod.spec.node_name:
+            return Membership(group_key(meta.namespace, lineage.unseen), GroupSource.UNSEEN_OWNER, lineage.unseen)
+        if (found := _in_gang(meta, lineage.subject, lineage, terms)) is not None:
+            return found
+    if name := pod.spec.scheduling_group.pod_group_name:
+        return Membership(JobKey(meta.namespace, name, KUBERNETES_GROUP))
+    return None if terms.skip == "true" else _without_gang(pod, lineage, terms)
+
+
+def gang_by_owners(pod: Pod, lineage: Lineage) -> Membership | None:
+    """Return the gang that the pod's owners put it in, whatever group it names."""
+    if lineage.subject is None:
+        return None
+    terms = lineage.terms.over(OwnerTerms.of(pod.metadata))
+    return None if terms.skip == "true" else _in_gang(pod.metadata, lineage.subject, lineage, terms)
+
+
+def has_completed(pod: Pod) -> bool:
+    """Whether the pod has done its work.
+
+    One that exits with 0 when it is deleted has the phase Succeeded, too. So has a server whose node shuts down.
+    """
+    if pod.status.phase != "Succeeded" or pod.metadata.is_deleting:
+        return False
+    was_stopped = any(one.type == DISRUPTION_TARGET and one.status == "True" for one in pod.status.conditions)
+    return not (was_stopped and pod.spec.restart_policy == "Always")
+
+
+def task_order(pod: Pod) -> int:
+    """Return a sort key within a job: a vital pod, then the highest task priority, then the rest."""
+    if is_vital(pod):
+        return -LAST_TASK
+    written = pod.metadata.labels.get(TASK_PRIORITY_LABEL)
+    return -int(written) if written and _TASK_PRIORITY.fullmatch(written) else LAST_TASK
+
+
+def member_rank(pod: Pod) -> tuple[int, Rank]:
+    """Return the place of a pod among the members of its job."""
+    return task_order(pod), pod.rank
+
+
+def group_key(namespace: str, owner: OwnerReference, suffix: str = "") -> JobKey:
+    """Return the key of an owner's group. The name is KAI's."""
+    parts = (owner.name[:LONGEST_OWNER_NAME].rstrip("."), owner.uid, suffix)
+    return JobKey(namespace, GROUP_PREFIX + "-".join(filter(None, parts)))
+
+
+def relay_key(namespace: str, owner: OwnerReference) -> JobKey:
+    """Return the key of the PodGroup that relays an owner's labels. KAI may group that owner, so the name differs."""
+    return group_key(namespace, owner, "labels")
+
+
+def is_relay(group: ObjectMeta) -> bool:
+    """Whether a PodGroup relays the labels of its owner, and so is no job."""
+    return any(group.name == relay_key(group.namespace, one).name for one in group.owner_references[:1])
+
+
+def queue_relay(group: PodGroup | None) -> ObjectMeta | None:
+    """Return a relay of the group's queue, if its owner has pods that are not in the gang."""
+    owners = () if group is None else group.metadata.owner_references[:1]
+    if group is None or not (
+        group.is_managed and group.spec.queue and owners and owner_kind(owners[0]).has_helper_pods
+    ):
+        return None
+    return ObjectMeta(labels={QUEUE_LABEL: group.spec.queue}, owner_references=owners)
+
+
+def _in_gang(meta: ObjectMeta, owner: OwnerReference, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
+    family = labelled_family(meta)
+    named = None if family is None else family.gang_owner(meta)
+    is_by_spec = lineage.kind.grouped_by is GroupedBy.SPEC
+    if not (named or is_by_spec or terms.asks_for_gang):
+        return None
+    if family is None or (is_by_spec and not named):
+        family = family_of(owner)
+    place, owner = family.place(meta, terms), named or owner
+    if place is None:
+        return None
+    key = group_key(meta.namespace, owner, place.gang)
+    return Membership(key, GroupSource.OWNER, owner, place.subgroup, place.ordinal, place)
+
+
+def _without_gang(pod: Pod, lineage: Lineage, terms: OwnerTerms) -> Membership | None:
+    owner, meta = lineage.subject, pod.metadata
+    if (family := labelled_family(meta)) is not None and (application := family.application(pod, terms)):
+        return Membership(JobKey(meta.namespace, application), GroupSource.MEMORY, place=MemberPlace(gang=application))
+    # Such a group only orders turns and victims within a queue. Pods that name no queue stay as cheap as they were.
+    if not terms.queue:
+        return None
+    if owner is not None and lineage.kind.grouped_by is GroupedBy.OWNER:
+        return Membership(group_key(meta.namespace, owner), GroupSource.MEMORY, owner)
+    return None
+
+
+def class_name(pod: Pod, terms: OwnerTerms, default: str) -> str:
+    """Return the PriorityClass that replaces the pod's own priority if it exists; empty if none does."""
+    return terms.priority_class or ("" if pod.spec.priority_class_name or pod.spec.priority else default)
+
+
+def lone_job(pod: Pod, lineage: Lineage, classes: Mapping[str, PriorityClass]) -> Job:
+    """Return the job that a pod is by itself."""
+    meta = pod.metadata
+    terms = lineage.terms.over(OwnerTerms.of(meta))
+    named = classes.get(class_name(pod, terms, lineage.default_class))
+    return Job(
+        key=JobKey(meta.namespace, meta.name, LONE_POD),
+        uid=meta.uid,
+        created=meta.creation_timestamp,
+        queue=terms.queue_name or DEFAULT_QUEUE,
+        priority=pod.spec.priority if named is None else named.value,
+        preemptibility=terms.preemptibility,
+        preemption_policy=pod.spec.preemption_policy if named is None else named.preemption_policy,
+        preemption_delay=terms.delay_seconds,
+    )
+
+
+def missing_group(membership: Membership) -> Refusal:
+    """Return why a pod waits whose group does not exist."""
+    key, owner = membership.job, f"{membership.owner.kind} {membership.owner.name}"
+    message = f"{key} does not exist"
+    if membership.source is GroupSource.UNSEEN_OWNER:
+        message = f"the pod's owner, {owner}, has not been seen yet"
+    elif membership.source is GroupSource.OWNER:
+        message += f" yet; if this lasts, check that the role podgroups runs, and the events of {owner}"
+    elif key.kind == KUBERNETES_GROUP:
+        message += f" in a supported version ({', '.join(SCHEDULED_CONDITIONS)})"
+    return Refusal(reason=NOT_CREATED, message=message, wake=ClusterEvent.POD)

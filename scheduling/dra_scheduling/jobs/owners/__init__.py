@@ -1,0 +1,1 @@
+"""The owners of pods, and what their labels and annotations set for a job."""

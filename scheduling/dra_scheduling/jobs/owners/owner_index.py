@@ -1,0 +1,257 @@
+"""Follows controller references through Kubernetes' own workload kinds, of which metadata and replicas are read.
+
+The scheduler watches no custom kind. What it knows of such an owner comes from a relay: a PodGroup without members, on
+which the role `podgroups` repeats the owner's labels.
+"""
+
+from collections.abc import Callable, Iterable
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.jobs.owners.job_labels import NO_TERMS, OwnerTerms
+from dra_scheduling.jobs.owners.owner_kinds import (
+    DEPLOYMENT,
+    FAMILIES,
+    TRAIN,
+    UNKNOWN_OWNER,
+    GroupedBy,
+    OwnerKind,
+    default_class,
+    group_and_kind,
+    owner_kind,
+    parent_of,
+)
+from dra_scheduling.jobs.run_time_annotations import NO_TIMES, TimeTerms, time_terms
+from dra_scheduling.model.base import ObjectMeta, OwnerReference
+from dra_scheduling.model.ids import ObjectKey
+from dra_scheduling.model.kinds import KIND_OF
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.model.workloads import OwnerObject
+
+LONGEST_LINEAGE = 8
+"""Owner references can form a cycle."""
+AWAITED = frozenset({("batch", "Job"), ("apps", "StatefulSet"), ("apps", "ReplicaSet")})
+"""The kinds that create pods, and whose metadata can make a gang of them."""
+
+
+class OwnerKey(NamedTuple):
+    """Identifies an owner."""
+
+    group: str
+    kind: str
+    namespace: str
+    name: str
+
+
+class Lineage(msgspec.Struct, frozen=True, kw_only=True):
+    """What the owners of a pod say about it.
+
+    `subject` is the owner that decides about the group, and `kind` its entry. `unseen` is an owner that could make the
+    pod part of a gang and that is not known. `top` is the last owner that the references lead to.
+    """
+
+    subject: OwnerReference | None = None
+    kind: OwnerKind = UNKNOWN_OWNER
+    terms: OwnerTerms = NO_TERMS
+    default_class: str = TRAIN
+    unseen: OwnerReference | None = None
+    top: OwnerReference | None = None
+
+
+NO_LINEAGE = Lineage()
+
+
+class _Owner(NamedTuple):
+    uid: str
+    parent: OwnerReference | None
+    terms: OwnerTerms
+    times: TimeTerms
+    replicas: int | None = None
+
+
+class _Family(msgspec.Struct):
+    """The pods of one controller, their lineage, and the owners that it was read from."""
+
+    namespace: str
+    controller: OwnerReference
+    pods: set[ObjectKey] = set()
+    lineage: Lineage = NO_LINEAGE
+    read: frozenset[OwnerKey] = frozenset()
+    times: TimeTerms = NO_TIMES
+
+
+class OwnerIndex:
+    """Owners, and the pods below each. Objects may arrive in any order."""
+
+    def __init__(
+        self,
+        on_edit: Callable[[Iterable[ObjectKey], Lineage], object] = lambda _pods, _before: None,
+        on_times: Callable[[Iterable[ObjectKey]], object] = lambda _pods: None,
+    ) -> None:
+        """`on_edit` gets the pods whose lineage an edit or a deletion has changed, and the lineage before.
+
+        `on_times` gets the pods whose `times` have changed.
+        """
+        self._on_edit, self._on_times = on_edit, on_times
+        self._owners: dict[OwnerKey, _Owner] = {}
+        self._relays: dict[OwnerKey, dict[str, _Owner]] = {}
+        """By UID, since the relay of a deleted owner may outlive the arrival of its namesake's."""
+        self._relayed: dict[ObjectKey, tuple[OwnerKey, str]] = {}
+        self._families: dict[tuple[str, OwnerReference], _Family] = {}
+        self._family_of: dict[ObjectKey, _Family] = {}
+        self._readers: dict[OwnerKey, set[OwnerReference]] = {}
+
+    def lineage(self, pod: Pod) -> Lineage:
+        """Return the lineage of a pod, which need not have been applied."""
+        controller = pod.metadata.controller
+        if controller is None:
+            return NO_LINEAGE
+        family = self._families.get((pod.metadata.namespace, controller))
+        return self._walk(pod.metadata.namespace, controller)[0] if family is None else family.lineage
+
+    def times(self, pod: Pod) -> TimeTerms:
+        """Return what the owners of a pod say about its run. The lowest owner's estimate wins."""
+        if (family := self._family_of.get(pod.key)) is not None:
+            return family.times
+        controller = pod.metadata.controller
+        return NO_TIMES if controller is None else self._walk(pod.metadata.namespace, controller)[2]
+
+    def former_lineage(self, pod: Pod) -> Lineage:
+        """Return the lineage of a pod whose controller may have been deleted."""
+        lineage = self.lineage(pod)
+        above = filter(None, (family.above_controller(pod.metadata) for family in FAMILIES))
+        owner = None if lineage.unseen is None else next(above, None)
+        return lineage if owner is None else self._walk(pod.metadata.namespace, owner)[0]
+
+    def apply_pod(self, pod: Pod) -> Lineage:
+        """Note the pod's controller, and return its lineage."""
+        key, controller = pod.key, pod.metadata.controller
+        family = self._family_of.get(key)
+        if family is not None:
+            if family.controller == controller:
+                return family.lineage
+            self.remove_pod(key)
+        if controller is None:
+            return NO_LINEAGE
+        family = self._families.get((key.namespace, controller))
+        if family is None:
+            family = self._families[key.namespace, controller] = _Family(key.namespace, controller)
+            self._trace(family)
+        family.pods.add(key)
+        self._family_of[key] = family
+        return family.lineage
+
+    def remove_pod(self, key: ObjectKey) -> None:
+        """Forget a pod."""
+        family = self._family_of.pop(key, None)
+        if family is not None:
+            family.pods.remove(key)
+            if not family.pods:
+                self._unlink(family)
+                del self._families[key.namespace, family.controller]
+
+    def wanted_pods(self, pod: Pod) -> tuple[OwnerKey, int] | None:
+        """Return the pod's topmost owner and its replicas, if it has any. A lower one shrinks in a rolling update."""
+        top = self.lineage(pod).top
+        if top is None:
+            return None
+        key = OwnerKey(*group_and_kind(top), pod.metadata.namespace, top.name)
+        owner = self._owners.get(key)
+        return None if owner is None or owner.replicas is None else (key, owner.replicas)
+
+    def set_owner(
+        self,
+        kind: type[OwnerObject],
+        key: ObjectKey,
+        meta: ObjectMeta | None,
+        replicas: int | None = None,
+        deadline: TimeTerms = NO_TIMES,
+    ) -> list[ObjectKey]:
+        """Take over an owner's metadata, or with None forget it; return the pods whose lineage has changed."""
+        name = OwnerKey(KIND_OF[kind].group, KIND_OF[kind].name, *key)
+        was_known = name in self._owners
+        if meta is None:
+            self._owners.pop(name, None)
+        else:
+            times = time_terms(meta.annotations).over(deadline)
+            self._owners[name] = _Owner(meta.uid, parent_of(meta), OwnerTerms.of(meta), times, replicas)
+        return self._retrace(name, was_known=was_known)
+
+    def set_relay(self, key: ObjectKey, meta: ObjectMeta | None) -> list[ObjectKey]:
+        """Take over the metadata of a relay, or with None forget it; return the pods whose lineage has changed."""
+        names, was_known = set(), key in self._relayed
+        if was_known:
+            name, uid = self._relayed.pop(key)
+            names.add(name)
+            del self._relays[name][uid]
+            if not self._relays[name]:
+                del self._relays[name]
+        if meta is not None:
+            owner = meta.owner_references[0]
+            name = OwnerKey(*group_and_kind(owner), key.namespace, owner.name)
+            names.add(name)
+            self._relayed[key] = name, owner.uid
+            relay = _Owner(owner.uid, None, OwnerTerms.of(meta), time_terms(meta.annotations))
+            self._relays.setdefault(name, {})[owner.uid] = relay
+        return [pod for one in sorted(names) for pod in self._retrace(one, was_known=was_known)]
+
+    def _retrace(self, name: OwnerKey, *, was_known: bool) -> list[ObjectKey]:
+        changed: list[ObjectKey] = []
+        for controller in tuple(self._readers.get(name, ())):
+            family = self._families[name.namespace, controller]
+            before, times = family.lineage, family.times
+            self._trace(family)
+            if family.times != times:
+                self._on_times(family.pods)
+            if family.lineage != before:
+                changed += family.pods
+                # An owner that is seen late only completes the picture.
+                if was_known:
+                    self._on_edit(family.pods, before)
+        return sorted(changed)
+
+    def _trace(self, family: _Family) -> None:
+        self._unlink(family)
+        family.lineage, family.read, family.times = self._walk(family.namespace, family.controller)
+        for key in family.read:
+            self._readers.setdefault(key, set()).add(family.controller)
+
+    def _unlink(self, family: _Family) -> None:
+        for key in family.read:
+            self._readers[key].remove(family.controller)
+            if not self._readers[key]:
+                del self._readers[key]
+
+    def _walk(self, namespace: str, controller: OwnerReference) -> tuple[Lineage, frozenset[OwnerKey], TimeTerms]:
+        chain: dict[OwnerKey, OwnerReference] = {}
+        terms, times, unseen, reference = NO_TERMS, NO_TIMES, None, controller
+        for _ in range(LONGEST_LINEAGE):
+            key = OwnerKey(*group_and_kind(reference), namespace, reference.name)
+            chain[key] = reference
+            relays = self._relays.get(key, {})
+            owner = self._owners.get(key) or relays.get(reference.uid or min(relays, default=""))
+            if owner is None or (reference.uid and owner.uid and reference.uid != owner.uid):
+                unseen = reference if key[:2] in AWAITED else None
+                break
+            terms, times = terms.below(owner.terms), times.over(owner.times)
+            if owner.parent is None:
+                break
+            reference = owner.parent
+        owners = tuple(chain.values())
+        subject = _subject(owners)
+        lineage = Lineage(
+            subject=subject,
+            kind=owner_kind(subject),
+            terms=terms,
+            default_class=default_class(owners),
+            unseen=unseen,
+            top=owners[-1],
+        )
+        return lineage, frozenset(chain), times
+
+
+def _subject(owners: tuple[OwnerReference, ...]) -> OwnerReference:
+    if owner_kind(owners[-1]).grouped_by is GroupedBy.SPEC:
+        return owners[-1]
+    return next((one for one in owners if owner_kind(one) is DEPLOYMENT), owners[0])

@@ -1,0 +1,1 @@
+"""Reads the PodGroups of each API into the same job."""

@@ -1,0 +1,1 @@
+"""The custom resources: our own, KAI's and Karpenter's."""

@@ -1,0 +1,1 @@
+"""What is stored in annotations and conditions of other objects, and in which format."""

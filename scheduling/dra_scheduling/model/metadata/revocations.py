@@ -1,0 +1,67 @@
+"""How a scheduler makes BindRequests fail that are still on their way: by a condition of their pod.
+
+A creation cannot be made conditional, but a Binding can. So a request names the version of its pod, the condition names
+the last version whose requests are revoked, and the binder binds only a version of the pod that allows the request.
+"""
+
+import re
+
+from msgspec.structs import replace
+
+from dra_scheduling.model.crds.bindrequests import BindRequest
+from dra_scheduling.model.pods import Pod
+
+REVOKED = "dra-scheduler.dev/BindRequestsRevoked"
+POD_VERSION = "dra-scheduler.dev/pod-version"
+"""`DECISION/VERSION`. An older scheduler leaves it on its next decision, which has another number."""
+_REVOCATION = re.compile(r"BindRequests up to pod version ([0-9]{1,30}) are revoked(?:, except (\S+))?")
+_STAMP = re.compile(r"([0-9]{1,30})/([0-9]{1,30})")
+
+
+def with_pod_version(request: BindRequest, version: str) -> BindRequest:
+    """Return the request with the annotation; without a version, as it is."""
+    if not version:
+        return request
+    annotations = {**request.metadata.annotations, POD_VERSION: f"{request.spec.decision}/{version}"}
+    return replace(request, metadata=replace(request.metadata, annotations=annotations))
+
+
+def pod_version(request: BindRequest) -> str:
+    """Return the version of the pod when the request was written. Empty for other writers and older releases."""
+    found = _STAMP.fullmatch(request.metadata.annotations.get(POD_VERSION, ""))
+    return found[2] if found and int(found[1]) == request.spec.decision else ""
+
+
+def revocation_of(pod: Pod) -> str:
+    """Return the message of the condition, empty without one."""
+    return next((one.message for one in pod.status.conditions if one.type == REVOKED), "")
+
+
+def revocation_text(pod: Pod, seen: BindRequest | None) -> str:
+    """Return the message that revokes all requests so far but the one `seen`. What is revoked already stays so."""
+    text = f"BindRequests up to pod version {pod.metadata.resource_version} are revoked"
+    before = _REVOCATION.fullmatch(revocation_of(pod))
+    spared = seen and (before[2] if before and is_revoked(seen, pod) else _decision(seen))
+    return f"{text}, except {spared}" if spared else text
+
+
+def is_revoked(request: BindRequest, pod: Pod) -> bool:
+    """Whether the pod forbids the request. An outdated pod may allow too much, never too little."""
+    found = _REVOCATION.fullmatch(revocation_of(pod))
+    if found is None or found[2] == _decision(request):
+        return False
+    if version := pod_version(request):
+        return int(version) <= int(found[1])
+    # A scheduler before 0.6.0 may lead again, so only the one decision fails that may have been on its way. It writes
+    # the next over it, which raises the generation; without podUID, as in KAI's CRD, it would begin at 1 for ever.
+    return bool(request.spec.pod_uid) and (request.metadata.generation == 1 or found[2] == _decision(request, -1))
+
+
+def may_come_again(request: BindRequest, pod: Pod) -> bool:
+    """Whether the pod would allow a request of ours that was deleted, if its creation arrived once more."""
+    found, version = _REVOCATION.fullmatch(revocation_of(pod)), pod_version(request)
+    return bool(version) and (found is None or int(version) > int(found[1]))
+
+
+def _decision(request: BindRequest, offset: int = 0) -> str:
+    return f"{request.metadata.uid}/{request.metadata.generation + offset}"

@@ -1,0 +1,185 @@
+"""NodeClaims that others look after: the gate as a start-up taint, and the end of delegated ones that do not come up.
+
+Their status is Karpenter's, so nothing is written there. A failure follows from the times, and is counted on the
+InstanceType before the NodeClaim is deleted.
+"""
+
+from collections.abc import Iterable
+
+from msgspec.structs import replace
+
+from dra_scheduling.basics.requirements import Requirements
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.instancetypes import CAPACITY_TYPE_LABEL, ZONE_LABEL
+from dra_scheduling.inventory.delegation import REQUESTED_RESOURCES, listed_in
+from dra_scheduling.inventory.nodepool_templates import required
+from dra_scheduling.model.conditions import Condition, with_condition
+from dra_scheduling.model.crds.instancetypes import FailedOffering, Failure, InstanceType
+from dra_scheduling.model.pods import Node
+from dra_scheduling.nodeclaims.conditions_and_steps import (
+    DRIVERS_TAINT,
+    INITIALIZED,
+    LAUNCHED,
+    REGISTERED,
+    ChangeNode,
+    ChangeType,
+    Delete,
+    Notice,
+    Step,
+    Wait,
+)
+from dra_scheduling.nodeclaims.initialization_gate import TIMEOUT, shut_by
+from dra_scheduling.nodeclaims.launch_failures import (
+    LAUNCH_TIMEOUT,
+    MISSING,
+    REASONS,
+    REGISTRATION_TIMEOUT,
+    TEXTS,
+    compared,
+    failed,
+    in_offerings,
+    launch_answer,
+    succeeded,
+)
+from dra_scheduling.nodeclaims.lifecycle import COUNTING_SECONDS, NodeClaimSituation, gate_begins
+
+KARPENTER_REGISTRATION_SECONDS = 900.0
+"""So long after its creation Karpenter deletes a NodeClaim without a node."""
+RETRY_SECONDS = 60.0
+"""So long Karpenter may retry a launch that fails: it provisions nothing else while a NodeClaim is not launched."""
+REFUSED = Condition(
+    type=LAUNCHED,
+    status="False",
+    reason="LaunchFailed",
+    message="Karpenter deleted the NodeClaim, as it does on insufficient capacity; the NodeClaim's Events say why",
+)
+
+
+def gate_step(at: NodeClaimSituation) -> Step:
+    """Return what is to be done for the node of somebody else's NodeClaim."""
+    if at.claim.metadata.is_deleting or len(at.nodes) != 1:
+        return Wait()
+    node = at.nodes[0]
+    removed = tuple(one for one in node.spec.taints if one.key == DRIVERS_TAINT)
+    if not removed:
+        return Wait()
+    missing = _missing(at, node)
+    if not missing:
+        return ChangeNode(name=node.name, uid=node.metadata.uid, removed=removed)
+    deadline = gate_begins(at.claim, node) + at.deadlines.gate
+    if not at.is_over(deadline):
+        return Wait(until=time_of(deadline))
+    # Whether the node is to be replaced is for its owner to say.
+    return Wait(notices=(Notice(reason=TIMEOUT, message=f"{missing}: taint {DRIVERS_TAINT} stays on {node.name}"),))
+
+
+def delegated_step(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> Step:
+    """Return what is to be done for a NodeClaim that was written for Karpenter to launch.
+
+    `allowed` are the types that are to blame if it is not launched. It may be the last state of one that has gone.
+    """
+    claim = at.claim
+    if not claim.status.provider_id:
+        return _unlaunched(at, allowed)
+    registered = claim.condition(REGISTERED)
+    if registered is None or not registered.is_true:
+        return _unregistered(at)
+    if claim.metadata.is_deleting or len(at.nodes) != 1:
+        return Wait()
+    node = at.nodes[0]
+    deadline = gate_begins(claim, node) + at.deadlines.gate
+    is_gated = node.is_being_set_up and any(one.key == DRIVERS_TAINT for one in node.spec.taints)
+    if is_gated and at.is_over(deadline) and (missing := _missing(at, node)):
+        # Karpenter never removes a node that is not initialized.
+        message = f"{missing}, {at.deadlines.gate:g} s after the node was there"
+        return _counted(at, Failure.DEVICES, deadline) or _deleted(TIMEOUT, message)
+    step = gate_step(at)
+    return (_outcome(at, node) if isinstance(step, Wait) else None) or step
+
+
+def _missing(at: NodeClaimSituation, node: Node) -> str:
+    """Return in words what keeps the gate shut, nothing if it may open."""
+    shut = shut_by(at.drivers, node.name, at.slices)
+    if shut is not None:
+        return shut.message
+    for name in listed_in(at.claim, REQUESTED_RESOURCES) if at.deadlines.gate > 0 else ():
+        offered = node.status.allocatable.get(name)
+        if offered is None or offered.is_zero():
+            return f'node {node.name} offers no "{name}"'
+    return ""
+
+
+def _unlaunched(at: NodeClaimSituation, allowed: Iterable[InstanceType]) -> Step:
+    meta, answer = at.claim.metadata, launch_answer(at.claim)
+    seconds = min(at.deadlines.launch, RETRY_SECONDS) if answer else at.deadlines.launch
+    deadline = seconds_of(meta.deletion_timestamp) or seconds_of(meta.creation_timestamp) + seconds
+    if not meta.is_deleting and not at.is_over(deadline):
+        return Wait(until=time_of(deadline))
+    message = f"Karpenter has not launched it within {seconds:g} s{': ' * bool(answer)}{answer}"
+    claim = at.claim
+    if not answer:
+        said = REFUSED if meta.is_deleting else replace(REFUSED, reason=LAUNCH_TIMEOUT, message=message)
+        claim = replace(claim, status=replace(claim.status, conditions=with_condition(claim.status.conditions, said)))
+    types = () if at.is_over(deadline + COUNTING_SECONDS) else allowed
+    counted = next(filter(None, (_sold_out(replace(at, claim=claim), one) for one in types)), None)
+    return counted or (Wait() if meta.is_deleting else _deleted(LAUNCH_TIMEOUT, message))
+
+
+def _sold_out(at: NodeClaimSituation, instance_type: InstanceType) -> ChangeType | None:
+    """Return the back-off of every offering that the NodeClaim allowed: the provider could launch none of them."""
+    claim = at.claim
+    asked = Requirements.of_new_node(*required(claim.spec.requirements))
+    offerings = [
+        FailedOffering(zone=one.zone, capacity_type=one.capacity_type)
+        for one in instance_type.spec.offerings
+        if asked.of(ZONE_LABEL).has(one.zone) and asked.of(CAPACITY_TYPE_LABEL).has(one.capacity_type)
+    ]
+    for one in offerings:
+        chosen = replace(claim.metadata, labels={ZONE_LABEL: one.zone, CAPACITY_TYPE_LABEL: one.capacity_type})
+        step = failed(instance_type, replace(claim, metadata=chosen), Failure.LAUNCH, at.now)
+        if step is not None:
+            every = tuple(dict.fromkeys((*step.offerings, *offerings)))
+            message = f"NodeClaim {claim.name} {TEXTS[Failure.LAUNCH]}{in_offerings(every)} until {step.retry_after}"
+            return replace(step, offerings=every, notices=(Notice(reason=REASONS[Failure.LAUNCH], message=message),))
+    return None
+
+
+def _unregistered(at: NodeClaimSituation) -> Step:
+    meta, launched = at.claim.metadata, at.claim.condition(LAUNCHED)
+    created = seconds_of(meta.creation_timestamp)
+    begun = max(created, seconds_of(launched.last_transition_time if launched is not None else ""))
+    deadline = begun + at.deadlines.registration
+    if meta.is_deleting:
+        deleted = seconds_of(meta.deletion_timestamp)
+        is_late = deleted >= created + KARPENTER_REGISTRATION_SECONDS
+        return (_counted(at, Failure.REGISTRATION, deleted) if is_late else None) or Wait()
+    if not at.is_over(deadline):
+        return Wait(until=time_of(deadline))
+    message = f"no node has registered within {at.deadlines.registration:g} s of the launch"
+    return _counted(at, Failure.REGISTRATION, deadline) or _deleted(REGISTRATION_TIMEOUT, message)
+
+
+def _counted(at: NodeClaimSituation, failure: Failure, since: float) -> ChangeType | None:
+    # What cannot be counted is no reason to keep the machine.
+    if at.instance_type is None or at.is_over(since + COUNTING_SECONDS):
+        return None
+    return failed(at.instance_type, at.claim, failure, at.now)
+
+
+def _deleted(reason: str, message: str) -> Delete:
+    return Delete(notices=(Notice(reason=reason, message=message, is_for_pods=True),))
+
+
+def _outcome(at: NodeClaimSituation, node: Node) -> ChangeType | None:
+    """Return what a node that has come up changes in the failures of its type."""
+    if at.instance_type is None:
+        return None
+    found = [succeeded(at.instance_type, at.claim, one) for one in (Failure.LAUNCH, Failure.REGISTRATION)]
+    initialized = at.claim.condition(INITIALIZED)
+    if initialized is not None and initialized.is_true and not _missing(at, node):
+        said = compared(at.drivers, at.expanded, node.name, at.slices)
+        if said is not None and said.reason == MISSING:
+            found.append(_counted(at, Failure.DEVICES, seconds_of(initialized.last_transition_time)))
+        elif said is not None:
+            found.append(succeeded(at.instance_type, at.claim, Failure.DEVICES))
+    return next(filter(None, found), None)

@@ -1,0 +1,1 @@
+"""Pod affinity and topology spread in a plan, where some nodes do not exist yet."""

@@ -1,0 +1,156 @@
+"""One Queue's spec in exact numbers, and what is wrong with it."""
+
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
+from math import isfinite
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.basics.resources import CPU
+from dra_scheduling.basics.times import duration_of
+from dra_scheduling.model.crds.queues import DEVICE_QUOTAS_ANNOTATION, NO_LIMIT, DeviceQuota, Queue, QueueResource
+from dra_scheduling.queues.amounts import BUILT_IN_RESOURCES, GPU, INFINITE, MEMORY, DeviceResource
+from kube_cel.quantity import NANO_PER_MILLI, NANO_PER_UNIT
+
+SPEC_UNITS = {CPU: NANO_PER_MILLI, MEMORY: 10**6 * NANO_PER_UNIT}
+MOST_DEVICE_RESOURCES = 32
+ANNOTATION_PATH = f"$.metadata.annotations['{DEVICE_QUOTAS_ANNOTATION}']"
+
+
+class ResourceTerms(NamedTuple):
+    """A queue's terms for one resource, in billionths; quota and limit may be `INFINITE`."""
+
+    quota: int
+    limit: int
+    weight: int
+
+
+UNRESTRICTED = ResourceTerms(INFINITE, INFINITE, NANO_PER_UNIT)
+"""For cpu and memory where a queue does not name them."""
+BEST_EFFORT = ResourceTerms(0, INFINITE, NANO_PER_UNIT)
+"""For a device resource that a queue does not name. Any quota here would be taken from the queues that do."""
+
+
+class QueueProblem(msgspec.Struct, frozen=True):
+    """Something wrong with a queue: a CamelCase reason, the JSON path of the field, and a sentence."""
+
+    reason: str
+    path: str
+    message: str
+
+    def __str__(self) -> str:
+        return f"{self.path.removeprefix('$.')}: {self.message}"
+
+
+class QueueTerms(msgspec.Struct, frozen=True, kw_only=True):
+    """Everything that decisions read of a Queue. Runtimes are seconds, None where they are inherited."""
+
+    name: str
+    created: str = ""
+    parent: str = ""
+    priority: int = 0
+    allowances: Mapping[str, ResourceTerms] = {}
+    paths: Mapping[str, str] = {}
+    """By resource, where its terms are written."""
+    defined: tuple[DeviceResource, ...] = ()
+    preempt_min_runtime: float | None = None
+    reclaim_min_runtime: float | None = None
+    errors: tuple[QueueProblem, ...] = ()
+
+    def allowance(self, resource: str) -> ResourceTerms:
+        """Return the terms for a resource, named by the queue or not."""
+        return self.allowances.get(resource, BEST_EFFORT)
+
+
+class _AnnotatedQuota(DeviceQuota, frozen=True, forbid_unknown_fields=True):
+    """No server checks an annotation, and a misspelt limit must not pass for no limit."""
+
+
+def terms_of(queue: Queue) -> QueueTerms:
+    """Return the terms of a queue. Whatever is invalid is listed in `errors`, and the rest is still read."""
+    spec = queue.spec
+    devices, errors = _device_quotas(queue)
+    written: dict[str, tuple[str, QueueResource | DeviceQuota]] = {}
+    if (own := spec.resources) is not None:
+        # In KAI, leaving out `gpu` is how a queue is kept off the GPUs.
+        named = ((GPU, own.gpu or QueueResource()), (CPU, own.cpu), (MEMORY, own.memory))
+        written = {name: (f"$.spec.resources.{name}", one) for name, one in named if one is not None}
+    defined = []
+    for path, one in devices:
+        problem = f"{one.name} is listed twice" if one.name in written else ""
+        if problem := _definition_problem(one) or problem:
+            errors.append(_invalid(path, problem))
+            continue
+        written[one.name] = (path, one)
+        if one.device_classes:
+            defined.append(DeviceResource(one.name, tuple(sorted(set(one.device_classes))), one.capacity, one.counter))
+    errors += (error for path, entry in written.values() for error in _number_errors(path, entry))
+    allowances = {name: _allowance(name, entry) for name, (_, entry) in written.items()}
+    return QueueTerms(
+        name=queue.name,
+        created=queue.metadata.creation_timestamp,
+        parent=spec.parent_queue,
+        priority=spec.priority,
+        allowances={CPU: UNRESTRICTED, MEMORY: UNRESTRICTED, **allowances},
+        paths={name: path for name, (path, _) in written.items()},
+        defined=tuple(defined),
+        preempt_min_runtime=duration_of(spec.preempt_min_runtime),
+        reclaim_min_runtime=duration_of(spec.reclaim_min_runtime),
+        errors=(*errors, *_runtime_errors(queue)),
+    )
+
+
+def exact(number: float, unit: int = NANO_PER_UNIT) -> int:
+    """Return a number of the API in billionths, as its decimal text reads; 0 for a negative or non-finite one."""
+    return min(INFINITE, int(Decimal(repr(number)) * unit)) if isfinite(number) and number > 0 else 0
+
+
+def _allowance(resource: str, written: QueueResource | DeviceQuota) -> ResourceTerms:
+    unit = SPEC_UNITS.get(resource, NANO_PER_UNIT)
+    quota, limit = (INFINITE if one == NO_LIMIT else exact(one, unit) for one in (written.quota, written.limit))
+    return ResourceTerms(quota, limit, exact(written.over_quota_weight))
+
+
+def _device_quotas(queue: Queue) -> tuple[list[tuple[str, DeviceQuota]], list[QueueProblem]]:
+    """Return the entries with their paths; the field wins over the annotation."""
+    path, entries = "$.spec.deviceResources", queue.spec.device_resources
+    text = queue.metadata.annotations.get(DEVICE_QUOTAS_ANNOTATION)
+    if text and not entries:
+        path = ANNOTATION_PATH
+        try:
+            entries = msgspec.json.decode(text, type=tuple[_AnnotatedQuota, ...])
+        except (msgspec.DecodeError, UnicodeError) as error:
+            return [], [_invalid(path, f"expected a JSON list like spec.deviceResources: {error}")]
+    if len(entries) > MOST_DEVICE_RESOURCES:
+        return [], [_invalid(path, f"expected at most {MOST_DEVICE_RESOURCES} entries")]
+    return [(f"{path}[{index}]", one) for index, one in enumerate(entries)], []
+
+
+def _definition_problem(entry: DeviceQuota) -> str:
+    if not entry.name or entry.name in BUILT_IN_RESOURCES:
+        return "expected a name other than cpu, memory and gpu, which belong in spec.resources"
+    if (entry.capacity or entry.counter) and not entry.device_classes:
+        return "capacity and counter need deviceClasses"
+    return ""
+
+
+def _number_errors(path: str, written: QueueResource | DeviceQuota) -> Iterator[QueueProblem]:
+    for field, number in (("quota", written.quota), ("limit", written.limit)):
+        if number != NO_LIMIT and not (isfinite(number) and number >= 0):
+            yield _invalid(f"{path}.{field}", f"expected -1 (unlimited) or at least 0, got {number:g}")
+    weight = written.over_quota_weight
+    if not (isfinite(weight) and weight >= 0):
+        yield _invalid(f"{path}.overQuotaWeight", f"expected at least 0, got {weight:g}")
+
+
+def _runtime_errors(queue: Queue) -> Iterator[QueueProblem]:
+    written = {"preemptMinRuntime": queue.spec.preempt_min_runtime, "reclaimMinRuntime": queue.spec.reclaim_min_runtime}
+    for field, text in written.items():
+        seconds = duration_of(text)
+        if text and (seconds is None or seconds < 0):
+            yield _invalid(f"$.spec.{field}", f"expected a duration such as 90s or 1h30m, got {text!r}")
+
+
+def _invalid(path: str, message: str) -> QueueProblem:
+    return QueueProblem("InvalidSpec", path, message)

@@ -1,0 +1,184 @@
+"""The check that every eviction passes on the final decision: rights, whole units, budgets and the brake.
+
+Searches only propose. This reads the cluster again, and trusts nothing that they have concluded.
+"""
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.jobs.job import LONE_POD, Job, JobKey
+from dra_scheduling.jobs.members.readiness import has_been_ready
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, RECLAIM
+from dra_scheduling.model.device_faults import DeviceFault
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.victims.budgets import budgets_left
+from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
+from dra_scheduling.victims.eviction_backoff import Brake, spared_message
+from dra_scheduling.victims.handover import evicting_nominees, victims_staying
+from dra_scheduling.victims.mass_fault_guard import FaultWaves, is_blocking, listed_faults
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.reclaim import Reclaim, ReclaimAndPreempt
+from dra_scheduling.victims.rights import FOREIGN, Preempt, Rights, SystemPreempt
+from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionMode, EvictionSettings
+from dra_scheduling.victims.units import Tier, Unit, occupants_of
+from dra_scheduling.victims.whole_units import below_minimum, left_behind, staying_members
+
+
+class ForJob(msgspec.Struct, frozen=True):
+    """Victims that make room for a job."""
+
+    occupants: Occupants
+    preemptor: Preemptor
+    found: Victims
+
+
+class Stranded(msgspec.Struct, frozen=True):
+    """Members that run in vain: their gang or subgroup is below its minimum, or its eviction `has_begun`.
+
+    In a gang that `is_unready`, only the members count that have been ready.
+    """
+
+    job: Job
+    pods: Sequence[Pod]
+    has_begun: bool = False
+    is_unready: bool = False
+
+
+class OnFaultyDevice(msgspec.Struct, frozen=True):
+    """A pod whose device has a listed taint, and the pods whose evictions for that are `under_way`."""
+
+    pod: Pod
+    waves: FaultWaves
+    under_way: Sequence[Pod] = ()
+
+
+def eviction_refusal(
+    cluster: Cluster, eviction: ForJob | Stranded | OnFaultyDevice, settings: EvictionSettings, now: float
+) -> str:
+    """Return why the eviction may not be carried out, empty if it may. No statement may be open."""
+    if settings.mode is EvictionMode.OFF:
+        return "eviction is off"
+    if isinstance(eviction, OnFaultyDevice):
+        return next(_of_faulty(cluster, eviction, settings, now), "")
+    if isinstance(eviction, Stranded):
+        return next(_of_stranded(cluster, eviction, settings, now), "")
+    with victims_staying(cluster, evicting_nominees(cluster, (one.pod for one in eviction.found.pods))):
+        return next(_of_victims(cluster, eviction, settings, now), "")
+
+
+def _of_victims(cluster: Cluster, eviction: ForJob, settings: EvictionSettings, now: float) -> Iterator[str]:
+    occupants, preemptor, found = eviction.occupants, eviction.preemptor, eviction.found
+    occupants.refresh(now)
+    victims = [one for one in occupants.of(one.pod for one in found.pods) if not one.is_leaving]
+    if not victims:
+        return
+    rights = _rights(eviction, victims)
+    yield from (f"{one.pod.key}: {why}" for one in victims if isinstance(why := rights.verdicts[one.standing], str))
+    units = _units(occupants, rights, found, victims)
+    protections = Protections(occupants, preemptor, rights, now, brake=settings.brake)
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit in units if (why := protections.reason(unit)))
+    yield from (f"{unit.occupants[0].pod.key}: {why}" for unit, why in rights.unjustified(units).items())
+    running = [one for one in victims if one.pod.spec.node_name]
+    if found.reason == CONSOLIDATE:
+        yield from (f"{one.pod.key}: {NO_PLACE}" for one in running if one.uid not in found.moves)
+    for job, pods in _by_job(running):
+        yield from (f"{pod.key} would be left behind by {job.key}" for pod in left_behind(cluster, job, pods))
+    may_violate = settings.budgets is BudgetPolicy.BEST_EFFORT and found.reason != CONSOLIDATE
+    forced = {one.uid for one in found.violating if may_violate}
+    yield from _of_budgets(cluster, (one.pod for one in running if one.uid not in forced))
+
+
+def _of_stranded(cluster: Cluster, eviction: Stranded, settings: EvictionSettings, now: float) -> Iterator[str]:
+    job, pods, jobs = eviction.job, eviction.pods, cluster.jobs
+    yield from (f"{pod.key}: {FOREIGN}" for pod in pods if pod.spec.scheduler_name not in cluster.scheduler_names)
+    yield from (f"{pod.key} is no member of {job.key}" for pod in pods if jobs.job_of(pod).key != job.key)
+    if not eviction.has_begun:
+        if settings.brake and (until := Brake(cluster, now).spared_until(pods)):
+            yield spared_message(until)
+        staying = staying_members(cluster, job)
+        working = filter(has_been_ready, staying) if eviction.is_unready else staying
+        lacking = below_minimum(cluster, job, pods, Counter(jobs.leaf_of(job, pod) for pod in working))
+        gone, allowed = {pod.key for pod in pods}, {pod.key for pod in lacking}
+        yield from (f"{pod.key} belongs to a part that has its minimum" for pod in pods if pod.key not in allowed)
+        leaves = {jobs.leaf_of(job, pod) for pod in pods}
+        rest = (pod for pod in staying if pod.key not in gone and jobs.leaf_of(job, pod) in leaves)
+        yield from (f"{pod.key} would be left behind by {job.key}" for pod in rest)
+    yield from _of_budgets(cluster, (pod for pod in pods if not cluster.placements.is_victim(pod.metadata.uid)))
+
+
+def _of_faulty(cluster: Cluster, eviction: OnFaultyDevice, settings: EvictionSettings, now: float) -> Iterator[str]:
+    pod = eviction.pod
+    if pod.spec.scheduler_name not in cluster.scheduler_names:
+        yield FOREIGN
+    yield from _of_taints(listed_faults(cluster.faults.of(pod), settings), eviction.waves)
+    if not cluster.jobs.is_replaced(pod):
+        yield "no controller would replace it"
+    owner, retries = pod.metadata.controller, cluster.jobs.retries_left(pod)
+    if owner is not None and retries < math.inf and (lost := eviction.waves.losses[owner.uid]) > retries:
+        yield f"its Job would fail: it has {retries:g} retries for {lost} faulty pods, and no podFailurePolicy for that"
+    if settings.brake and (until := Brake(cluster, now).spared_until((pod,))):
+        yield spared_message(until)
+    if cluster.budgets and (refusal := budgets_left(cluster).refusals((*eviction.under_way, pod)).get(pod.key)):
+        yield str(refusal)
+    if settings.mode is EvictionMode.REPORT:
+        yield "evictions are only reported"
+
+
+def _of_taints(faults: Sequence[DeviceFault], waves: FaultWaves) -> Iterator[str]:
+    """Yield why none of the listed taints calls for an eviction."""
+    if not faults:
+        yield "none of its devices has a listed taint"
+    # In these three cases the replacement could get the same device.
+    if not (faults := list(filter(is_blocking, faults))):
+        yield "the effect of the taint only informs"
+    if not (faults := [one for one in faults if not one.is_tolerated]):
+        yield "its claim tolerates the taint"
+    if not (faults := [one for one in faults if not one.is_claim_shared]):
+        yield "its claim is shared, and would keep the device"
+    if all(messages := list(map(waves.message, faults))):
+        yield from messages
+
+
+def _of_budgets(cluster: Cluster, pods: Iterable[Pod]) -> Iterator[str]:
+    refusals = budgets_left(cluster).refusals(pods) if cluster.budgets else {}
+    return (f"{key}: {refusal}" for key, refusal in refusals.items())
+
+
+def _rights(eviction: ForJob, victims: Sequence[Occupant]) -> Rights:
+    """Return the rights that the reason of the eviction claims, for the pods that are really placed."""
+    occupants, reason = eviction.occupants, eviction.found.reason
+    preemptor = replace(eviction.preemptor, minimum=[one.pod for one in eviction.found.assignments])
+    if reason == CONSOLIDATE:
+        return Consolidate(occupants, preemptor)
+    if reason != RECLAIM:
+        return (SystemPreempt if preemptor.is_system else Preempt)(occupants, preemptor)
+    own = [one for one in victims if one.job.queue == preemptor.job.queue]
+    return ReclaimAndPreempt(occupants, preemptor, own) if own else Reclaim(occupants, preemptor)
+
+
+def _units(occupants: Occupants, rights: Rights, found: Victims, victims: Sequence[Occupant]) -> list[Unit]:
+    """Return the proposed units with the pods as they are now. A victim that is in none is a unit by itself."""
+    tiers: dict[Occupant, Tier] = {one: rights.tiers[one.standing] for one in victims}
+    units = [
+        replace(unit, occupants=members, tier=tiers[members[0]])
+        for unit in found.units
+        if (members := tuple(one for one in occupants.of(one.pod for one in unit.occupants) if one in tiers))
+    ]
+    listed = set(occupants_of(units))
+    return units + [Unit((one,), tier) for one, tier in tiers.items() if one not in listed]
+
+
+def _by_job(victims: Iterable[Occupant]) -> Iterable[tuple[Job, list[Pod]]]:
+    found: dict[JobKey, tuple[Job, list[Pod]]] = {}
+    for one in victims:
+        if one.job.key.kind != LONE_POD:
+            found.setdefault(one.job.key, (one.job, []))[1].append(one.pod)
+    return found.values()

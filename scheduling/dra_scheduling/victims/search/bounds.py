@@ -1,0 +1,172 @@
+"""Upper bounds by counting: for how many of a job's pods nodes could have room once some occupants are gone.
+
+A bound only ever says no. Whether a job fits is for the rules to say.
+"""
+
+from collections.abc import Collection, Iterable, Mapping
+from typing import NamedTuple
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal
+from dra_scheduling.extended_resources.resource_names import is_extended_name
+from dra_scheduling.fit.plugins.node_resources_fit import insufficient
+from dra_scheduling.fit.pod_class import PodClass
+from dra_scheduling.fit.rules import refusals
+from dra_scheduling.gangs.node_counts import DEVICES, NodeCounter, NodeCounts, pods_within
+from dra_scheduling.state.node_state import NodeState
+from dra_scheduling.victims.occupants import Occupant, Occupants
+
+NOT_HELPFUL = Refusal(
+    reason="PreemptionNotHelpful", message="Preemption is not helpful for scheduling", wake=ClusterEvent.NODE
+)
+
+
+class PodDemand(msgspec.Struct, frozen=True):
+    """At least `count` pods have to be placed, each of one of the classes. `shared` is as for `NodeCounter`."""
+
+    classes: tuple[PodClass, ...]
+    count: int
+    shared: frozenset[int]
+
+
+class _Room(NamedTuple):
+    """A node's `counts`, None if it would refuse the pod even when empty. `spare` is what is free, counted in pods."""
+
+    counts: NodeCounts | None
+    spare: Mapping[str, float]
+
+
+class DemandRooms:
+    """The room of nodes for one demand, kept until a node changes."""
+
+    def __init__(self, occupants: Occupants, demand: PodDemand) -> None:
+        self.count = demand.count
+        self._nodes = occupants.cluster.nodes
+        self._counter = NodeCounter(occupants.cluster, demand.classes, demand.shared)
+        self._known: dict[str, _Room] = occupants.table((demand.classes, demand.shared))
+
+    def helpful(self, nodes: Iterable[str]) -> dict[str, NodeCounts]:
+        """Return the counts of those nodes on which evictions could help."""
+        return {node: counts for node in nodes if (counts := (self._known.get(node) or self._read(node)).counts)}
+
+    def has_spare(self) -> bool:
+        """Whether the free resources of all nodes together would meet the demand."""
+        for node in self._nodes.keys() - self._known.keys():
+            self._read(node)
+        rooms = [room.spare for room in self._known.values()]
+
+        def suffices(name: str) -> bool:
+            parts = [room[name] for room in rooms if name in room]
+            return not parts or round(sum(parts), 6) >= self.count
+
+        # Devices come first because they are short most often.
+        return suffices(DEVICES) and all(map(suffices, set[str]().union(*rooms)))
+
+    def _read(self, node: str) -> _Room:
+        state = self._nodes[node]
+        counts = self._counter.on(state)
+        helpful = counts if counts and _fits_when_empty(counts, state) else None
+        room = self._known[node] = _Room(helpful, _spare(counts) if counts else {})
+        return room
+
+
+class RoomBound:
+    """The bound of one demand in one domain, kept up to date while occupants are released and restored."""
+
+    def __init__(self, rooms: DemandRooms, nodes: Iterable[str]) -> None:
+        self.count = rooms.count
+        self._rooms = rooms.helpful(nodes)
+        self._free = {node: dict(room.free) for node, room in self._rooms.items()}
+        self._released: dict[Occupant, int] = {}
+        self._slots = dict.fromkeys(self._rooms, 0)
+        self._stale = set(self._rooms)
+        self._total = 0
+
+    @property
+    def nodes(self) -> Collection[str]:
+        """The nodes on which evictions could help."""
+        return self._rooms.keys()
+
+    @property
+    def slots(self) -> int:
+        """For how many pods there is room at most."""
+        while self._stale:
+            node = self._stale.pop()
+            slots = min(self.count, pods_within(self._rooms[node].need, self._free[node]))
+            self._total += slots - self._slots[node]
+            self._slots[node] = slots
+        return self._total
+
+    @property
+    def is_met(self) -> bool:
+        """Whether there may be room for the demand."""
+        return self.slots >= self.count
+
+    def release(self, occupants: Iterable[Occupant]) -> None:
+        """Count the occupants as gone. One that is released twice has to be restored twice."""
+        for one in occupants:
+            times = self._released[one] = self._released.get(one, 0) + 1
+            if times == 1:
+                self._add(one, 1)
+
+    def restore(self, occupants: Iterable[Occupant]) -> None:
+        """Undo a release."""
+        for one in occupants:
+            self._released[one] -= 1
+            if not self._released[one]:
+                self._add(one, -1)
+
+    def lacking(self) -> dict[str, int]:
+        """Return, by resource, how much has to be released at least."""
+        needs, found = [room.need for room in self._rooms.values()], dict[str, int]()
+        for name in needs[0] if needs else ():
+            free = [one.get(name, 0) for one in self._free.values()]
+            lacking = self.count * min(need.get(name, 0) for need in needs)
+            lacking -= free[0] if len(free) == 1 else sum(max(amount, 0) for amount in free)
+            if lacking > 0:
+                found[name] = lacking
+        return found
+
+    def shortage(self) -> Refusal:
+        """Return why the bound is not met."""
+        if not self._rooms:
+            return NOT_HELPFUL
+        if self.count > 1 or len(self._rooms) > 1:
+            return _too_few("pods", f"at most {{found}} of {self.count} would fit", self.slots)
+        ((node, room),) = self._rooms.items()
+        name, free = next((name, free) for name, free in self._free[node].items() if free < room.need[name])
+        if name == DEVICES or is_extended_name(name):
+            return _too_few(name, f"at most {{found}} of {room.need[name]} can be freed", max(free, 0))
+        return insufficient(name, room.need[name], max(free, 0), ClusterEvent.ROOM)
+
+    def _add(self, occupant: Occupant, sign: int) -> None:
+        free = self._free.get(occupant.node)
+        if free is not None:
+            gain = occupant.gain
+            for name in free:
+                free[name] += sign * gain.get(name, 0)
+            self._stale.add(occupant.node)
+
+
+def _too_few(name: str, text: str, found: int) -> Refusal:
+    message = "too little room for its pods" if name == "pods" else f"Insufficient {name}"
+    return Refusal(reason="TooFewVictims", message=message, wake=ClusterEvent.ROOM, found=found, found_text=text)
+
+
+def _fits_when_empty(counts: NodeCounts, state: NodeState) -> bool:
+    least = counts.least
+    return (
+        counts.usable_devices >= counts.need.get(DEVICES, min(least.devices, 1))
+        and all(state.allocatable.get(name, 0) >= amount for name, amount in least.resources.items())
+        and any(all(why.wake & ClusterEvent.ROOM for why in refusals(one.checks, state)) for one in least.queries)
+    )
+
+
+def _spare(counts: NodeCounts) -> dict[str, float]:
+    """Return what is free, in pods. A pod can move between a device plugin and DRA, so both count as `DEVICES`."""
+    least, free = counts.least, counts.free
+    spare = {
+        DEVICES if is_extended_name(name) else name: max(free[name], 0) / each for name, each in least.resources.items()
+    }
+    return {**spare, DEVICES: counts.free_devices / least.devices} if least.devices else spare

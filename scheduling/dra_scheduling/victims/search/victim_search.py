@@ -1,0 +1,324 @@
+"""The search for victims over all domains, under one kind of rights. It leaves the cluster as it was."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import islice
+from math import inf
+
+import msgspec
+
+from dra_scheduling.basics.reasons import ClusterEvent, Refusal, fold, in_short
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.budgets import Budgets
+from dra_scheduling.victims.consolidation import NO_PLACE, Consolidate
+from dra_scheduling.victims.occupants import Occupant, Occupants
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.bounds import NOT_HELPFUL
+from dra_scheduling.victims.search.domain_search import FEW_UNITS, DomainSearch, Solution
+from dra_scheduling.victims.search.trials import Trials
+from dra_scheduling.victims.search.victim_candidates import Candidates, Domain
+from dra_scheduling.victims.settings import BudgetPolicy
+from dra_scheduling.victims.units import FREE, Cost, Tier, Unit, beyond_surplus, cost_of, counted_units, occupants_of
+
+COMPARED_DOMAINS = 8
+"""The search ends after so many different solutions, even if the bounds leave room for a better one."""
+SUBSET_TRIALS = 24
+LONE_STEPS = 20_000
+"""What the search for one pod in place of a gang may spend, even if no other steps are left."""
+UNIT_STEPS = 10
+SHOWN = 4
+OF_MINIMUM = "needed for the minimum of their gang"
+NO_VICTIMS = Refusal(reason="NoVictims", message="No preemption victims found for incoming pod", wake=ClusterEvent.ROOM)
+NOT_TOGETHER = Refusal(reason="NoVictims", message="the pods in its way may not all go", wake=ClusterEvent.ROOM)
+
+
+class Victims(msgspec.Struct, frozen=True, kw_only=True):
+    """With these `pods` gone, the job has these `assignments`. `moves` has the new places of victims, by UID."""
+
+    reason: str
+    pods: Sequence[Occupant]
+    units: Sequence[Unit]
+    assignments: tuple[Assignment, ...]
+    cost: Cost
+    violating: frozenset[Occupant]
+    moves: Mapping[str, Assignment]
+    spared: Mapping[str, int] = {}
+    """The number of other placed pods, by why they stay."""
+
+    @property
+    def stops_gang(self) -> bool:
+        """Whether a job of several pods goes as a whole."""
+        return any(unit.is_gang for unit in self.units)
+
+
+class NoVictims(msgspec.Struct, frozen=True, kw_only=True):
+    """Why none were found. If it `is_cut` short, there are more domains than the first `searched`."""
+
+    message: str
+    retry_at: float = inf
+    searched: int = 0
+    is_cut: bool = False
+
+
+class VictimSearch:
+    """One search, the most promising domain first."""
+
+    def __init__(  # noqa: PLR0913 - the terms of one search
+        self,
+        occupants: Occupants,
+        preemptor: Preemptor,
+        rights: Rights,
+        trials: Trials,
+        policy: BudgetPolicy,
+        now: float,
+        *,
+        brake: bool = True,
+    ) -> None:
+        self._preemptor, self._rights, self._trials = preemptor, rights, trials
+        self._candidates = Candidates(occupants, preemptor, rights, trials.check)
+        self._protections = Protections(occupants, preemptor, rights, now, brake=brake)
+        self._occupants, self._on, self._now = occupants, occupants.on, now
+        self._budgets = Budgets(occupants)
+        self._is_moving = isinstance(rights, Consolidate)
+        self._may_violate = policy is BudgetPolicy.BEST_EFFORT and not self._is_moving
+        self._lone_tier: Tier | None = None
+        """That of a single pod that makes room, once a gang has called for the search of one."""
+        self._without_lone = FREE
+        """Up to this tier there is none."""
+        self._is_proof = preemptor.is_monotone and not preemptor.is_undecided and self._candidates.is_complete
+
+    @property
+    def steps(self) -> int:
+        """What the search has cost. Counting is outside of the budget, or it would leave none in a large cluster."""
+        return self._trials.steps + self._candidates.steps
+
+    def run(self, skip: int, share: int) -> Victims | NoVictims:
+        """Return the cheapest victims that were found, leaving out the first `skip` domains.
+
+        Without any after `share` steps, no further domain is begun.
+        """
+        found: list[Victims] = []
+        different: set[frozenset[Occupant]] = set()
+        searched = skip
+        self._is_proof &= not skip
+        for least, nodes in islice(self._candidates.domains(), skip, None):
+            if found:
+                is_enough = len(different) >= COMPARED_DOMAINS or self._trials.is_spent
+                if is_enough or min(one.cost for one in found) <= least:
+                    break
+            elif self._trials.is_spent or self._trials.steps >= share:
+                self._is_proof = False
+                return msgspec.structs.replace(self._failure(searched), is_cut=searched > 0)
+            searched += 1
+            result = self._in_domain(nodes, least)
+            if isinstance(result, Victims):
+                found = self._sparing_gangs([*found, result])
+                different.update(() if result.violating else (frozenset(result.pods),))
+            else:
+                self._candidates.refused.append((nodes, result))
+        if not found:
+            return self._failure(searched)
+        best = min(found, key=lambda one: one.cost)
+        return msgspec.structs.replace(best, spared=self._protections.spared(best.pods, best.cost.tier))
+
+    def _sparing_gangs(self, found: list[Victims]) -> list[Victims]:
+        """Return the solutions so far. If the last stops a gang and one pod would do, no gang of its tier goes."""
+        tier = found[-1].cost.tier
+        if not found[-1].stops_gang or self._lone_tier is not None or tier <= self._without_lone:
+            return found
+        self._trials.limit = max(self._trials.limit, self._trials.steps + LONE_STEPS)
+        if (lone := self._lone_victim(tier)) is None:
+            self._without_lone = tier
+            return found
+        self._lone_tier = lone.cost.tier
+        return [lone, *(one for one in found if not one.stops_gang or one.cost.tier < lone.cost.tier)]
+
+    def _lone_victim(self, tier: Tier) -> Victims | None:
+        """Return the cheapest single pod up to this tier that makes room and violates no budget."""
+        best: Victims | None = None
+        for least, nodes in self._candidates.domains():
+            if least.tier > tier or self._trials.is_spent or (best is not None and best.cost <= least):
+                break
+            if least.pods > 1:
+                continue
+            search, units = self._begin(nodes)
+            free = [unit for unit in units if unit.tier == FREE]
+            lone = (unit for unit in units if FREE < unit.tier <= tier and not unit.occupants[1:])
+            sets = ([*free, unit] for unit in lone)
+            found = self._first_of(search, (one for one in sets if not search.unmet_bound(one)))
+            if found is not None and not found.violating:
+                best = found if best is None or found.cost < best.cost else best
+        return best
+
+    def _begin(self, nodes: Domain) -> tuple[DomainSearch, list[Unit]]:
+        """Return the search of a domain, and the units that may go, the first victim first."""
+        bounds = self._candidates.bounds(nodes)
+        units = self._candidates.units(bounds[0].nodes)
+        self._trials.check()
+        units = self._by_budgets(self._protections.unprotected(units))
+        if (tier := self._lone_tier) is not None:
+            units = [unit for unit in units if not unit.is_gang or unit.tier < tier]
+        self._trials.steps += UNIT_STEPS * (len(units) + sum(len(self._on[node]) for node in nodes)) // 2
+        return DomainSearch(self._preemptor, self._trials, frozenset(nodes), bounds, self._now), units
+
+    def _in_domain(self, nodes: Domain, least: Cost) -> Victims | Refusal:
+        search, units = self._begin(nodes)
+        usual = [unit for unit in units if not unit.is_substitute]
+        found = self._among(search, usual, nodes, least)
+        if len(usual) == len(units) or self._trials.is_spent or (isinstance(found, Victims) and not found.cost.jobs):
+            return found
+        if not isinstance(found, Victims) and (bound := search.unmet_bound(counted_units(self._occupants, units))):
+            return bound.shortage()
+        # Before a whole job goes, elastic gangs may lose other members than their youngest.
+        other = self._among(search, units, nodes, least)
+        solutions = [one for one in (found, other) if isinstance(one, Victims)]
+        if not solutions:
+            return other
+        return self._by_surplus(search, min(solutions, key=lambda one: one.cost), units, nodes, least)
+
+    def _by_surplus(
+        self, search: DomainSearch, best: Victims, units: list[Unit], nodes: Domain, least: Cost
+    ) -> Victims:
+        """Return the victims with a surplus in place of a gang, where that does. Among all units it can be missed."""
+        for gang in [unit for unit in best.units if unit.is_gang]:
+            fewer = _with_surplus_for(gang, best.units, units)
+            if fewer and not self._trials.is_spent and not search.unmet_bound(counted_units(self._occupants, fewer)):
+                other = self._among(search, fewer, nodes, least)
+                best = other if isinstance(other, Victims) and other.cost < best.cost else best
+        return best
+
+    def _among(self, search: DomainSearch, units: list[Unit], nodes: Domain, least: Cost) -> Victims | Refusal:
+        if bound := search.unmet_bound(units):
+            return bound.shortage()
+        if not units:
+            return NO_VICTIMS
+        found = self._irreducible(search, units, nodes)
+        if isinstance(found, Victims):
+            is_settled = found.cost.major <= least.major
+        else:
+            is_settled = found is not NOT_TOGETHER and self._preemptor.is_monotone
+        if is_settled or (len(nodes) > 1 and len(units) > FEW_UNITS):
+            return found
+        return self._cheaper(search, units, found.cost if isinstance(found, Victims) else None) or found
+
+    def _by_budgets(self, units: list[Unit]) -> list[Unit]:
+        """Return the units without those that a budget forbids; if it may be violated, with these last."""
+        if starting := {unit for unit in units if any(map(self._budgets.is_about_to_guard, unit.occupants))}:
+            # The server would let them go. Where as much work is lost, another pod goes first.
+            units = sorted(units, key=lambda unit: (unit.order(self._now)[:2], unit in starting))
+        if self._may_violate:
+            violating = self._budgets.violations(occupants_of(units))
+            return sorted(units, key=lambda unit: any(one in violating for one in unit.occupants))
+        forbidden = {unit: why for unit in units for why in self._budgets.violations(unit.occupants).values()}
+        return self._protections.without(units, forbidden)
+
+    def _irreducible(self, search: DomainSearch, units: list[Unit], nodes: Domain) -> Victims | Refusal:
+        """Return victims that the rights allow as a set. Units that spoil a set are dropped, and it starts again."""
+        left = units
+        while True:
+            if self._is_moving and (dear := self._rights.unjustified(search.proposal(left))):
+                # This is known before any trial, and trials of moves are slow.
+                self._is_proof = False
+                self._protections.without(left, dear)
+                return NOT_TOGETHER
+            with self._trials.undone():
+                solution = search.grow(left)
+                if solution is None:
+                    return self._trials.refusal(nodes) if left is units else NOT_TOGETHER
+                solution = search.shrink(solution)
+            found = self._accepted(solution)
+            if isinstance(found, Victims):
+                return found
+            self._is_proof = False
+            left = self._without_offenders(left, solution, found)
+            if self._trials.is_spent:
+                return NOT_TOGETHER
+
+    def _without_offenders(self, units: list[Unit], solution: Solution, offenders: Mapping[Unit, str]) -> list[Unit]:
+        left = self._protections.without(units, offenders)
+        if len(left) > FEW_UNITS and not self._is_moving:
+            # Drop at once what an exhausted queue or budget would refuse in the next rounds.
+            chosen = [unit for unit in solution.units if unit not in offenders]
+            refused, causes = self._offenders(list(dict.fromkeys(chosen + left))), set(offenders.values())
+            left = [unit for unit in left if refused.get(unit) not in causes]
+        self._trials.steps += UNIT_STEPS * len(left)
+        return left
+
+    def _cheaper(self, search: DomainSearch, units: list[Unit], known: Cost | None) -> Victims | None:
+        sets = search.subsets(units, known)
+        priced = [(cost_of(one, self._now, len(self._budgets.violations(occupants_of(one)))), one) for one in sets]
+        priced.sort(key=lambda pair: pair[0])
+        return self._first_of(search, (one for cost, one in priced if known is None or cost.major < known.major))
+
+    def _first_of(self, search: DomainSearch, sets: Iterable[list[Unit]]) -> Victims | None:
+        """Return the victims of the first set that is allowed and makes room. Only a few are tried."""
+        for some in islice((one for one in sets if not self._offenders(one)), SUBSET_TRIALS):
+            with self._trials.undone():
+                placed = () if self._trials.is_spent else search.placement(some)
+                solution = search.shrink(Solution(some, placed)) if placed else None
+            if solution is not None and isinstance(found := self._accepted(solution), Victims):
+                return found
+        return None
+
+    def _offenders(self, units: Sequence[Unit], placed: Sequence[Assignment] = ()) -> dict[Unit, str]:
+        rights = self._rights.for_placed([one.pod for one in placed]) if placed else self._rights
+        found = dict.fromkeys(beyond_surplus(self._occupants, units), OF_MINIMUM)
+        paid = [unit for unit in units if unit.tier != FREE and unit not in found]
+        violating = {} if self._may_violate else self._budgets.violations(occupants_of(paid))
+        found |= {unit: violating[one] for unit in paid for one in unit.occupants if one in violating}
+        return found | dict(rights.unjustified([unit for unit in paid if unit not in found]))
+
+    def _accepted(self, solution: Solution) -> Victims | Mapping[Unit, str]:
+        """Return the solution as victims, or the units that may not be among them."""
+        if offenders := self._offenders(solution.units, solution.assignments):
+            return offenders
+        pods = occupants_of(solution.units)
+        moves: dict[str, Assignment] = {}
+        if self._is_moving:
+            moved = sorted((one for one in pods if not one.is_leaving), key=lambda one: -one.size)
+            with self._trials.undone():
+                self._trials.evict_only(one for one in pods if one.is_leaving)
+                moves = self._trials.move(solution.assignments, [one.pod for one in moved])
+            if stuck := {one for one in moved if one.pod.metadata.uid not in moves}:
+                return {unit: NO_PLACE for unit in solution.units if stuck.intersection(unit.occupants)}
+        violating = frozenset(self._budgets.violations(pods))
+        return Victims(
+            reason=self._rights.reason,
+            pods=pods,
+            units=solution.units,
+            assignments=solution.assignments,
+            cost=cost_of(solution.units, self._now, len(violating)),
+            violating=violating,
+            moves=moves,
+        )
+
+    def _failure(self, searched: int) -> NoVictims:
+        refused, trials = self._candidates.refused, self._trials
+        if self._is_proof and not trials.undecided and not trials.is_spent:
+            folded = fold(refusal for _, refusal in refused)
+            texts = [f"on {one.nodes}: {one.message}" if len(refused) > 1 else one.message for one in folded]
+            lacking = in_short(texts, SHOWN, "; ") or "there is no eligible node"
+            message = f"no room even with every allowed victim gone: {lacking}"
+        else:
+            message = f"no victims found in {trials.limit} steps"
+        helpful = [(nodes, refusal) for nodes, refusal in refused if refusal is not NOT_HELPFUL]
+        if helpful:
+            # Domains that counting could not rule out were the closest.
+            nodes, _ = min(helpful, key=lambda one: (-inf if one[1].found is None else -one[1].found, min(one[0])))
+            if self._is_moving and len(nodes) == 1:
+                # It may have been ruled out without a look at its pods.
+                self._protections.unprotected(self._candidates.units(nodes))
+            if staying := self._protections.staying(nodes):
+                place = f"node {min(nodes)}" if len(nodes) == 1 else f"{len(nodes)} nodes"
+                message += f"; pods that stay on {place}: {in_short(staying, SHOWN)}"
+        return NoVictims(message=message, retry_at=self._protections.retry_at, searched=searched)
+
+
+def _with_surplus_for(gang: Unit, chosen: Iterable[Unit], units: Sequence[Unit]) -> list[Unit]:
+    """Return the chosen units with the gang's surplus in its place; none if it has no substitutes."""
+    surplus = {unit for unit in units if unit.is_surplus and unit.job.key == gang.job.key}
+    if not any(unit.is_substitute for unit in surplus):
+        return []
+    kept = surplus.union(chosen) - {gang}
+    return [unit for unit in units if unit in kept]

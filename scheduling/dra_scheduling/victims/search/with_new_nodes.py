@@ -1,0 +1,179 @@
+"""Plans new nodes for a job that needs victims as well.
+
+Nobody is evicted here. The nodes are launched first, and once they are ready the job searches victims like any other.
+So a launch that fails costs nobody's work, and the victims of this file only show that the nodes will be of use.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from dra_scheduling.fit.rules import static_refusal
+from dra_scheduling.model.pods import Pod
+from dra_scheduling.provisioning import PlanOptions, ProvisioningResult
+from dra_scheduling.provisioning.pending_pod import PendingPod, ask
+from dra_scheduling.provisioning.planner import Planner
+from dra_scheduling.provisioning.provisioning_result import Nomination
+from dra_scheduling.state.assignments import Assignment
+from dra_scheduling.victims.actions import ineligible, rights_of
+from dra_scheduling.victims.budgets import Budgets
+from dra_scheduling.victims.consolidation import Consolidate
+from dra_scheduling.victims.final_check import ForJob, eviction_refusal
+from dra_scheduling.victims.group_claims import freed_group_claims
+from dra_scheduling.victims.occupants import Occupant, Occupants, OccupantState
+from dra_scheduling.victims.preemptor import Preemptor
+from dra_scheduling.victims.protections import Protections
+from dra_scheduling.victims.rights import Rights
+from dra_scheduling.victims.search.victim_search import Victims
+from dra_scheduling.victims.settings import BudgetPolicy, EvictionSettings
+from dra_scheduling.victims.units import Unit, cost_of, occupants_of, units_of
+
+MOST_CANDIDATES = 2_000
+ROUNDS = 3
+"""So often victims that may not go together are replaced by others."""
+SPARING_PLACEMENTS = 2_000
+"""What may be spent on doing without single victims."""
+
+
+class NodesWithVictims:
+    """The search for one job. `plans` is how many it has made, `retry_at` when a protection that it met ends."""
+
+    def __init__(
+        self, occupants: Occupants, preemptor: Preemptor, settings: EvictionSettings, options: PlanOptions, now: float
+    ) -> None:
+        self._occupants, self._cluster, self._preemptor = occupants, occupants.cluster, preemptor
+        self._settings, self._options, self._now = settings, options, now
+        self.plans = 0
+        self.retry_at: float | None = None
+
+    def run(self) -> ProvisioningResult | None:
+        """Return a plan with as many new nodes and as few victims as were found, None without one."""
+        if (refused := ineligible(self._preemptor, self._now)) is not None:
+            self._retry(refused.retry_at)
+            return None
+        launched = self._on_new_nodes()
+        if not launched:
+            return None
+        self._occupants.refresh(self._now)
+        # New nodes raise the fair shares, without which the job might have no right to reclaim.
+        with self._cluster.shares.assuming(self._cluster.charges.demand(launched)):
+            for rights in rights_of(self._occupants, self._preemptor, self._settings):
+                if not (rights.refusal or isinstance(rights, Consolidate)) and (found := self._under(rights)):
+                    return found
+        return None
+
+    def _on_new_nodes(self) -> Sequence[Pod]:
+        """Return the members that NodePools could serve if each were alone."""
+        cluster, pods = self._cluster, self._preemptor.pods
+        if self._preemptor.is_over_limit:
+            return pods
+        with cluster.statement():
+            planner = Planner(cluster, self._options)
+            verdicts = planner.place_all([one for pod in pods if isinstance(one := ask(cluster, pod), PendingPod)])
+        self.plans += 1
+        return [one.pod for one in verdicts.values() if isinstance(one, Nomination) and one.node_claim]
+
+    def _under(self, rights: Rights) -> ProvisioningResult | None:
+        left = self._candidates(rights)
+        for _ in range(ROUNDS):
+            found = self._fewest(left)
+            if found is None:
+                return None
+            units, result = found
+            offenders = {*rights.unjustified(units), *self._over_budget(units)}
+            if not offenders:
+                return result if units and result.created and self._is_permitted(rights, units, result) else None
+            left = [unit for unit in left if unit not in offenders]
+        return None
+
+    def _candidates(self, rights: Rights) -> list[Unit]:
+        tiers = {one: tier for one, tier in rights.tiers.items() if tier.state is OccupantState.RUNNING}
+        if not tiers:
+            return []
+        pods = [(one, tiers[one.standing]) for one in self._on_useful_nodes() if one.standing in tiers]
+        protections = Protections(self._occupants, self._preemptor, rights, self._now, brake=self._settings.brake)
+        units = protections.unprotected([one for one in units_of(self._occupants, pods) if not one.is_substitute])
+        self._retry(protections.retry_at)
+        budgets = self._budgets()
+        return [unit for unit in units if budgets is None or not budgets.violations(unit.occupants)]
+
+    def _on_useful_nodes(self) -> Iterator[Occupant]:
+        preemptor, jobs = self._preemptor, self._cluster.jobs
+        samples = {jobs.leaf_of(preemptor.job, pod): pod for pod in preemptor.pods}.values()
+        for name, occupants in sorted(self._occupants.on.items()):
+            node = self._cluster.nodes[name].node
+            if preemptor.is_over_limit or any(static_refusal(pod, node) is None for pod in samples):
+                yield from occupants
+
+    def _fewest(self, units: Sequence[Unit]) -> tuple[list[Unit], ProvisioningResult] | None:
+        """Return victims with which the job has a plan: those of the cheapest nodes, less the needless ones."""
+        by_node = _cheapest_nodes_first(units, self._now)
+        chosen = [unit for some in by_node for unit in some]
+        result = self._plan_without(chosen) if chosen else None
+        if result is None:
+            return None
+        too_few, enough = 0, len(by_node)
+        while enough - too_few > 1 and not self._options.budget.is_late():
+            middle = (too_few + enough) // 2
+            fewer = [unit for some in by_node[:middle] for unit in some]
+            if (found := self._plan_without(fewer)) is None:
+                too_few = middle
+            else:
+                enough, chosen, result = middle, fewer, found
+        used = {one.node for one in result.nominations}
+        idle = {unit for unit in chosen if used.isdisjoint(one.node for one in unit.occupants)}
+        singly = ({unit} for unit in chosen[::-1][: SPARING_PLACEMENTS // len(self._preemptor.pods)])
+        for spared in (idle, *singly):
+            fewer = [unit for unit in chosen if unit not in spared]
+            if len(fewer) < len(chosen) and not self._options.budget.is_late() and (found := self._plan_without(fewer)):
+                chosen, result = fewer, found
+        return chosen, result
+
+    def _plan_without(self, units: Sequence[Unit]) -> ProvisioningResult | None:
+        cluster, victims, pods = self._cluster, occupants_of(units), self._preemptor.pods
+        self.plans += 1
+        with cluster.statement() as statement:
+            for one in victims:
+                one.evict(statement)
+            statement.unreserve_only(freed_group_claims(cluster, victims, pods))
+            result = Planner(cluster, self._options).run(pods)
+        return result if len(result.nominations) >= self._preemptor.count else None
+
+    def _budgets(self) -> Budgets | None:
+        return None if self._settings.budgets is BudgetPolicy.BEST_EFFORT else Budgets(self._occupants)
+
+    def _over_budget(self, units: Sequence[Unit]) -> list[Unit]:
+        budgets = self._budgets()
+        violating = {} if budgets is None else budgets.violations(occupants_of(units))
+        return [unit for unit in units if any(one in violating for one in unit.occupants)]
+
+    def _is_permitted(self, rights: Rights, units: Sequence[Unit], result: ProvisioningResult) -> bool:
+        """Whether the last check would pass these victims once the nodes of the plan are there."""
+        cluster, pods = self._cluster, occupants_of(units)
+        victims = Victims(
+            reason=rights.reason,
+            pods=pods,
+            units=units,
+            assignments=tuple(Assignment(pod=one.pod, node=one.node or one.node_claim) for one in result.nominations),
+            cost=cost_of(units, self._now),
+            violating=frozenset(Budgets(self._occupants).violations(pods)),
+            moves={},
+        )
+        with cluster.shares.assuming(cluster.charges.demand(one.pod for one in result.nominations if one.node_claim)):
+            eviction = ForJob(self._occupants, self._preemptor, victims)
+            return not eviction_refusal(cluster, eviction, self._settings, self._now)
+
+    def _retry(self, when: float) -> None:
+        if when < (self.retry_at or float("inf")):
+            self.retry_at = when
+
+
+def _cheapest_nodes_first(units: Sequence[Unit], now: float) -> list[list[Unit]]:
+    """Return the units by the node of their first pod, up to `MOST_CANDIDATES` pods."""
+    by_node: dict[str, list[Unit]] = {}
+    for unit in units:
+        by_node.setdefault(unit.occupants[0].node, []).append(unit)
+    found, pods = [], 0
+    for some in sorted(by_node.values(), key=lambda some: cost_of(some, now)):
+        if pods < MOST_CANDIDATES:
+            found.append(some)
+            pods += sum(len(unit.occupants) for unit in some)
+    return found

@@ -1,0 +1,1 @@
+"""What an expression costs: estimated when it is compiled, and counted while it runs."""
