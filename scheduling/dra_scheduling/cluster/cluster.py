@@ -30,7 +30,7 @@ from dra_scheduling.devices.ledger import Cooldown, Ledger
 from dra_scheduling.extended_resources.class_index import ClassIndex
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClassCache
-from dra_scheduling.fit.ranking.node_signatures import NodeKinds
+from dra_scheduling.fit.ranking.node_signatures import SignatureIndex
 from dra_scheduling.fit.reserved_nodes import ReservedNodes
 from dra_scheduling.fit.rule import Rule, RuleView
 from dra_scheduling.fit.rules import RULES, Rulebook
@@ -103,6 +103,7 @@ class Cluster:
     """
 
     scheduler_name = OldAttribute("scheduler_names", min)
+    node_kinds = OldAttribute("node_signatures")
     shapes = OldAttribute("pod_classes")
 
     @old_arguments(scheduler_name="scheduler_names")
@@ -174,7 +175,7 @@ class Cluster:
         view = view._replace(waste=self.waste, reservations=self.reservations, failed_starts=self.failed_starts)
         self._rulebook = Rulebook(rules, view, profile)
         self.pod_classes = PodClassCache(features, rulebook=self._rulebook)
-        self.node_kinds = self._new_node_kinds()
+        self.node_signatures = self._new_node_signatures()
         self.budgets: dict[ObjectKey, PodDisruptionBudget] = {}
         self.eviction_records: dict[ObjectKey, EvictionRecord] = {}
         self.refused_evictions = RefusedEvictions()
@@ -293,7 +294,7 @@ class Cluster:
     def forget_answers(self) -> None:
         """Forget what nodes said to pods so far, as after a start: the next answers are the same, and cost more."""
         self.pod_classes = PodClassCache(self.features, rulebook=self._rulebook)
-        self.node_kinds = self._new_node_kinds()
+        self.node_signatures = self._new_node_signatures()
 
     def pod(self, key: ObjectKey) -> Pod | None:
         """Return the pod of that name."""
@@ -401,9 +402,9 @@ class Cluster:
         self.jobs.set_queues(self.queues.objects)
         return change
 
-    def _new_node_kinds(self) -> NodeKinds:
+    def _new_node_signatures(self) -> SignatureIndex:
         devices = ClaimDevices(self.pools, self.ledger, self.classes)
-        return NodeKinds(self.nodes, devices, self.changes, self.holds, self.waste)
+        return SignatureIndex(self.nodes, devices, self.changes, self.holds, self.waste)
 
     def _apply_pod(self, pod: Pod) -> ClusterEvent:
         change = self.jobs.apply_pod(pod) | self.placements.apply_pod(pod) | self.inventory.apply_pod(pod)

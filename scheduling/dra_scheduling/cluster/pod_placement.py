@@ -18,7 +18,7 @@ from dra_scheduling.fit.evaluate import Evaluator, NodePlacement, find_placement
 from dra_scheduling.fit.node_host import ClaimDevices
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.ranking.node_ranking import Summary
-from dra_scheduling.fit.ranking.signature_ranking import judge_by_kinds
+from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
 from dra_scheduling.model.claims import AllocationResult
 from dra_scheduling.model.crds.bindrequests import ExtendedResourceClaimAllocation, GroupClaims, ResourceClaimAllocation
 from dra_scheduling.model.ids import ObjectKey
@@ -87,7 +87,7 @@ def _place(
     own = ((hints.only,) if hints.only else hints.nominated) or nodes_meant_for(cluster, pod)
     judged = None
     if not own and not hints.failed and hints.within is None and cluster.pod_classes.is_mixed(len(cluster.nodes)):
-        judged = judge_by_kinds(cluster.node_kinds, pod_class, budget)
+        judged = judge_by_signature(cluster.node_signatures, pod_class, budget)
     best, steps = judged or _judge(cluster, pod_class, devices, budget, (own, hints))
     if not isinstance(best, str):
         if best.is_unknown:

@@ -4,7 +4,7 @@ from enum import Enum
 
 import msgspec
 
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.wire import KubernetesObject
 
@@ -77,7 +77,7 @@ class SearchEnded(msgspec.Struct, frozen=True):
     """The search of this number has ended in the background; without a finding if it could not be run."""
 
     number: int
-    finding: SearchFinding | None
+    finding: BackgroundResult | None
 
 
 Event = (

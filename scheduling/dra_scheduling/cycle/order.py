@@ -4,6 +4,8 @@ from collections.abc import Callable, Iterable
 from enum import IntEnum
 from typing import NamedTuple
 
+from dra_deprecated.old_members import OldAttribute
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.gangs.lost_places import has_grown
 from dra_scheduling.inventory import place_in
@@ -13,7 +15,7 @@ from dra_scheduling.model.pods import Pod, Rank
 
 Age = tuple[str, float]
 """The creation time, which has only whole seconds, and when the pod entered the queue."""
-Turn = tuple[int, bool, int, Age, Rank]
+SortKey = tuple[int, bool, int, Age, Rank]
 """Priority, whether no node was made for the pod, its place in the plan of that node, its age and its rank."""
 NO_QUEUE = ""
 """For the pods that are served before any queue: repairs, those for which a node was made, or all without Queues."""
@@ -29,8 +31,8 @@ class Fullness(IntEnum):
     ABOVE_MINIMUM = 2
 
 
-class JobTurn(NamedTuple):
-    """A pod's queue, and its sort key there: `Turn`, with the job's priority and age in front of the pod's."""
+class JobSortKey(NamedTuple):
+    """A pod's queue, and its sort key there: `SortKey`, with the job's priority and age in front of the pod's."""
 
     queue: str
     negated_priority: int
@@ -48,7 +50,7 @@ class JobTurn(NamedTuple):
         return -self.negated_priority > REPAIR_PRIORITY // 2
 
 
-def turn_of(pod: Pod, place: int | None, arrived: float) -> Turn:
+def sort_key_of(pod: Pod, place: int | None, arrived: float) -> SortKey:
     """Return the pod's sort key. `place` is its position in the plan of a node that was made for it, None without one.
 
     Of one priority those come first for which a node was made, in the order of their plan: in another order one pod
@@ -57,13 +59,15 @@ def turn_of(pod: Pod, place: int | None, arrived: float) -> Turn:
     return (-pod.spec.priority, place is None, place or 0, (pod.metadata.creation_timestamp, arrived), pod.rank)
 
 
-def in_turn(cluster: Cluster, pods: Iterable[Pod], arrival: Callable[[Pod], float] = lambda _: 0.0) -> list[Pod]:
+def sorted_pods(cluster: Cluster, pods: Iterable[Pod], arrival: Callable[[Pod], float] = lambda _: 0.0) -> list[Pod]:
     """Return the pods in the order in which they are decided, as the cluster is now."""
-    return sorted(pods, key=lambda pod: turn_of(pod, _place(cluster, pod), arrival(pod)))
+    return sorted(pods, key=lambda pod: sort_key_of(pod, _place(cluster, pod), arrival(pod)))
 
 
 class JobPositions:
     """Where pods stand by their jobs, for one run of decisions. The members of a job are counted once."""
+
+    turn = OldAttribute("sort_key")
 
     def __init__(self, cluster: Cluster, arrival: Callable[[Pod], float] = lambda _: 0.0) -> None:
         self._cluster = cluster
@@ -72,7 +76,7 @@ class JobPositions:
         self._missing: dict[JobKey, int] = {}
         self._repaired: dict[JobKey, bool] = {}
 
-    def turn(self, pod: Pod, arrived: float) -> JobTurn:
+    def sort_key(self, pod: Pod, arrived: float) -> JobSortKey:
         """Return the pod's queue and sort key."""
         cluster = self._cluster
         job, place = cluster.jobs.job_of(pod), _place(cluster, pod)
@@ -98,7 +102,7 @@ class JobPositions:
                 age = (job.created, arrived if task == LAST_TASK else 0.0)
             if self._repairs(job, pod):
                 queue, priority = NO_QUEUE, priority + REPAIR_PRIORITY
-        return JobTurn(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
+        return JobSortKey(queue, -priority, place is None, place or 0, fullness, age, rank, task, own)
 
     def next_pods(self, pod: Pod) -> list[Pod]:
         """Return about the pods that are placed in this pod's turn."""
@@ -153,3 +157,6 @@ def _place(cluster: Cluster, pod: Pod) -> int | None:
     for claim, _ in cluster.nodes_made_for(pod) if cluster.inventory.claims else ():
         return place_in(claim, pod)
     return None
+
+
+keep_old_names(__name__)

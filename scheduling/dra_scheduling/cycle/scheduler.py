@@ -11,7 +11,7 @@ from typing import Any, cast
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.scoring import DEVICE_WASTE, scoring_named
 from dra_scheduling.cluster.statement import StatementDecisions
-from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS, JobTurns
+from dra_scheduling.cycle.attempts.job_attempts import LEAST_STEPS, JobAttempts
 from dra_scheduling.cycle.attempts.mix_learning import MixLearning
 from dra_scheduling.cycle.background.searches import NO_BACKGROUND, Background, BackgroundSearches
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions
@@ -132,7 +132,7 @@ class Scheduler:
             known.reserve,
             reporter=reporter,
         )
-        self._turns = JobTurns(
+        self._attempts = JobAttempts(
             self.cluster,
             self._pods,
             self._provisioner,
@@ -191,7 +191,7 @@ class Scheduler:
             self._advance(now)
         if changes_cluster(event):
             # What the nodes have said holds no longer.
-            self._turns.refused.clear()
+            self._attempts.refused.clear()
         try:
             self._take_in(event, now)
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this event alone
@@ -368,7 +368,7 @@ class Scheduler:
             self._pods.queue.wake(provisioner.backoff_ended(now), now)
             self._retry(provisioner.hold_gang_nodes(now), now)
             if self._searches.has_plan or (not self._searches.is_running and provisioner.is_due(now)):
-                self._plan = self._turns.planned(provisioner, self._vanished, now)
+                self._plan = self._attempts.planned(provisioner, self._vanished, now)
         if self._plan is None:
             return NO_DECISIONS
         call.may_place = False
@@ -379,7 +379,7 @@ class Scheduler:
         if not call.may_place:
             return NO_DECISIONS
         self._wake_preemptors(call.now)
-        return self._turns.allocate_ready(call.now, min(self.settings.cycle_pods, self._room), call.steps)
+        return self._attempts.allocate_ready(call.now, min(self.settings.cycle_pods, self._room), call.steps)
 
     def _remove_nodes(self, call: _Call) -> Decisions:
         """Let nodes go. This is the last step, and it begins nothing new while pods wait for a decision."""
@@ -388,7 +388,7 @@ class Scheduler:
         self._let_in(call.now)
         is_planning = self._provisioner is not None and bool(self._provisioner.depth)
         is_quiet = not (
-            self._pods.queue.depth.ready or self._pods.queue.sets.is_stirred or is_planning or self._searches.by_key
+            self._pods.queue.depth.ready or self._pods.queue.sets.is_dirty or is_planning or self._searches.by_key
         )
         return Decisions(disruption=self._disruptor.steps(call.now, self._vanished.awaited, is_quiet=is_quiet))
 
@@ -401,7 +401,7 @@ class Scheduler:
 
     def _retry(self, change: ClusterEvent | None, now: float) -> None:
         if change:
-            self._turns.refused.clear()
+            self._attempts.refused.clear()
             self._pods.queue.wake(change, now)
 
     def _take_in(self, event: Event, now: float) -> None:

@@ -56,7 +56,7 @@ class FoundVictims(Value, frozen=True, kw_only=True):
     is_delayed: bool = False
 
 
-class SearchFinding(Value, frozen=True, kw_only=True):
+class BackgroundResult(Value, frozen=True, kw_only=True):
     """The places of a job, its refusals and victims, or a plan. `basis` digests what no rule would check again."""
 
     basis: str

@@ -47,7 +47,7 @@ from dra_scheduling.fit.pod_needs import ExtendedNeed, PodNeeds, Queries, claim_
 from dra_scheduling.fit.ranking.domain_ranking import DomainRanking
 from dra_scheduling.fit.ranking.node_ranking import Fit, Ranking, Refused
 from dra_scheduling.fit.ranking.ordered_nodes import OrderedNodes
-from dra_scheduling.fit.ranking.signature_rules import kind_scores
+from dra_scheduling.fit.ranking.signature_rules import group_scores
 from dra_scheduling.fit.rule import RuleView
 from dra_scheduling.fit.rules import DEFAULT_RULEBOOK, BarePod, Rulebook, prepare
 from dra_scheduling.model.pods import Pod
@@ -147,7 +147,7 @@ class PodClass:
         self.ranking: Ranking | DomainRanking = ranking
         self.ordered = OrderedNodes(ranking, self.profile.order(), rulebook.view.topology.nodes.bits)
         checked = (rule for rule, _ in (*self.checks, *self.resource_checks))
-        self.by_kinds = kind_scores(pod, rulebook, (*checked, *scores))
+        self.by_kinds = group_scores(pod, rulebook, (*checked, *scores))
         """What kinds of nodes have said to it; None if nodes of one kind may answer differently."""
         self.domain_scores: dict[str, DomainScore] = {}
         self.kind = ""

@@ -6,6 +6,7 @@ from math import inf
 
 import msgspec
 
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.allocation.deadline import IsLate, never
 from dra_scheduling.allocation.search_budget import SearchBudget
 from dra_scheduling.basics.times import seconds_of, time_of
@@ -30,7 +31,7 @@ SMALLEST_PART = 10
 """Each kind of rights gets at least this part of the steps, whatever earlier ones and other jobs take."""
 
 
-class SearchTurn(msgspec.Struct, frozen=True, kw_only=True):
+class SearchAttempt(msgspec.Struct, frozen=True, kw_only=True):
     """How many domains were `searched` in earlier turns, by kind of rights, and how many `jobs` share the steps."""
 
     searched: Mapping[str, int] = {}
@@ -39,13 +40,13 @@ class SearchTurn(msgspec.Struct, frozen=True, kw_only=True):
     """Is called between the steps of long loops, and may raise to end the search."""
 
 
-FIRST_TURN = SearchTurn()
+FIRST_ATTEMPT = SearchAttempt()
 
 
 class SearchResult(msgspec.Struct, frozen=True, kw_only=True):
     """The victims, or a `message` that says why there are none; it is empty if nobody comes into question.
 
-    `retry_at` is when a protection ends. `searched` is for the next `SearchTurn`, and empty if the search is finished.
+    `retry_at` is when a protection ends. `searched` is for the next attempt, and empty if the search is finished.
     """
 
     victims: Victims | None = None
@@ -62,7 +63,7 @@ def find_victims(
     preemptor: Preemptor,
     settings: EvictionSettings,
     now: float,
-    turn: SearchTurn = FIRST_TURN,
+    turn: SearchAttempt = FIRST_ATTEMPT,
     is_late: IsLate = never,
 ) -> SearchResult:
     """Return who would have to go for the job. The cluster stays as it is; no statement may be open."""
@@ -88,7 +89,7 @@ def _search(
     preemptor: Preemptor,
     settings: EvictionSettings,
     now: float,
-    turn: SearchTurn,
+    turn: SearchAttempt,
     is_late: IsLate,
 ) -> SearchResult:
     occupants.refresh(now)
@@ -123,7 +124,7 @@ class _Searches(msgspec.Struct):
     settings: EvictionSettings
     now: float
     budget: SearchBudget
-    turn: SearchTurn
+    turn: SearchAttempt
     steps: int = 0
     placements: int = 0
 
@@ -207,3 +208,6 @@ def ineligible(preemptor: Preemptor, now: float) -> SearchResult | None:
         if now < (end := seconds_of(start) + job.preemption_delay):
             return SearchResult(message=DELAYED + time_of(end), retry_at=end, is_delayed=True)
     return None
+
+
+keep_old_names(__name__)

@@ -18,7 +18,7 @@ from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.pending.tenant_rate_limit import SMALL_CROWD
 from dra_scheduling.cycle.recording.file_format import event_line, read_line
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.gangs.job_placement import MANY_PODS
 from dra_scheduling.model.pods import Node, Pod
 
@@ -58,10 +58,10 @@ class Readings:
 
 class Searches:
     def __init__(self) -> None:
-        self.started: list[tuple[int, SearchFinding | None]] = []
+        self.started: list[tuple[int, BackgroundResult | None]] = []
         self.is_run = True
 
-    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+    def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         assert not self.started, "two searches at a time"
         self.started.append((number, search() if self.is_run else None))
 

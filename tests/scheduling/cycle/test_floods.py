@@ -7,7 +7,7 @@ import pytest
 from dra_builders.shorthand import Json
 from dra_cases.gpu_clusters import objects, objects_of
 from dra_cases.victim_worlds import VictimWorld
-from dra_scheduling.cycle.pending.tenant_rate_limit import BATCH, CROWD, DEAR_TURNS, SMALL_BATCH
+from dra_scheduling.cycle.pending.tenant_rate_limit import BATCH, COSTLY_ATTEMPTS, CROWD, SMALL_BATCH
 from dra_scheduling.model.pods import Pod
 
 PODS = CROWD + 20
@@ -45,7 +45,7 @@ def test_another_tenant_waits_for_few_turns_on_arrival_and_after_freed_room(floo
     world = FloodedWorld(FLOODS[flood], tenants)
 
     # Without queues, a call finishes the pods that it has taken.
-    assert world.turns_before_others("x") <= max(DEAR_TURNS, world.scheduler.settings.cycle_pods) + SMALL_BATCH
+    assert world.turns_before_others("x") <= max(COSTLY_ATTEMPTS, world.scheduler.settings.cycle_pods) + SMALL_BATCH
     assert len({*world.says, *world.placed}) == PODS + 10
 
     world.now += 2

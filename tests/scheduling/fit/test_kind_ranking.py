@@ -16,7 +16,7 @@ from dra_scheduling.cluster.pod_placement import NO_HINTS, NodeHints, decide_pod
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help, present_class
 from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import FEW_CLASSES, FEW_NODES
-from dra_scheduling.fit.ranking.signature_ranking import judge_by_kinds
+from dra_scheduling.fit.ranking.signature_ranking import judge_by_signature
 from dra_scheduling.fit.scoring.device_waste import SoughtDevices, UsualNeed
 from dra_scheduling.fit.scoring.profiles import PACK, Tiers, profile_named
 from dra_scheduling.jobs.gang_nodes import NodeHold
@@ -90,7 +90,7 @@ def share(milli, *selectors, name="gpu", count=1):
 def by_every_node(cluster, pod):
     """The best node or the summary, from a ranking that has kept nothing."""
     fresh = present_class(cluster, pod).apart(pod)
-    evaluate = Evaluator(fresh, cluster.nodes, cluster.node_kinds.devices).evaluate
+    evaluate = Evaluator(fresh, cluster.nodes, cluster.node_signatures.devices).evaluate
     fresh.ranking.refresh(cluster.nodes, cluster.changes, evaluate)
     return fresh.ranking.best(cluster.changes, evaluate) or fresh.ranking.summary()
 
@@ -188,7 +188,7 @@ def test_kinds_give_the_node_or_the_reasons_that_a_look_at_every_node_gives(seed
         history.change()
         asked, spec = history.chance.choice(history.shapes)
         pod = add_pod(cluster, f"p{number}", *asked, **spec)
-        found, _ = judge_by_kinds(cluster.node_kinds, present_class(cluster, pod), BUDGET)
+        found, _ = judge_by_signature(cluster.node_signatures, present_class(cluster, pod), BUDGET)
         assert found == by_every_node(cluster, pod), number
         if (query := present_class(cluster, pod).needs.requested.query) and cluster.nodes:
             where = history.chance.choice(list(cluster.nodes.values())).place, cluster.pools, cluster.ledger
@@ -247,7 +247,7 @@ def test_a_nominated_node_comes_before_the_best_kind():
 def test_pods_that_can_tell_nodes_of_a_kind_apart_are_left_to_the_ranking(requests, spec):
     cluster = fleet(FEW_NODES + 1)
     pod = add_pod(cluster, "a", 1, *requests, **spec)
-    assert judge_by_kinds(cluster.node_kinds, present_class(cluster, pod), BUDGET) is None
+    assert judge_by_signature(cluster.node_signatures, present_class(cluster, pod), BUDGET) is None
     best = by_every_node(cluster, pod)
     assert place(cluster, pod).node == best
 
@@ -272,7 +272,7 @@ def test_of_equal_nodes_the_one_with_the_image_is_chosen():
     made["status"]["images"] = [{"names": [IMAGE], "sizeBytes": 50_000_000_000}]
     cluster.apply(read(made))
     pod = add_pod(cluster, "a", 1, containers=[manifests.container("main") | {"image": IMAGE}])
-    assert judge_by_kinds(cluster.node_kinds, present_class(cluster, pod), BUDGET) == ("n042", 0)
+    assert judge_by_signature(cluster.node_signatures, present_class(cluster, pod), BUDGET) == ("n042", 0)
 
 
 def test_a_lone_request_searches_once_for_all_nodes_on_which_as_many_devices_have_room():

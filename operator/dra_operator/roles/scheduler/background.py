@@ -9,7 +9,7 @@ from dra_operator.logs import log
 from dra_operator.metrics import BACKGROUND_SEARCHES
 from dra_scheduling.allocation.deadline import IsLate
 from dra_scheduling.cycle.events import SearchEnded
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 
 T = TypeVar("T")
 
@@ -40,10 +40,10 @@ class CopyBackground:
         """Whether no copy runs."""
         return self._has_ended is None or self._has_ended.is_set()
 
-    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+    def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         """Run a search. A forecast gives way to it."""
 
-        def done(finding: SearchFinding | None) -> None:
+        def done(finding: BackgroundResult | None) -> None:
             BACKGROUND_SEARCHES.labels("failed" if finding is None else "finished").inc()
             self._ended(SearchEnded(number, finding))
 

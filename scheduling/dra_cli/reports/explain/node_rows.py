@@ -16,7 +16,7 @@ from dra_scheduling.fit.node_host import ClaimDevices, NodeHost
 from dra_scheduling.fit.plugins.dynamic_resources import DynamicResources
 from dra_scheduling.fit.plugins.node_allocatable_resources import NodeAllocatableResources
 from dra_scheduling.fit.pod_class import PodClass
-from dra_scheduling.fit.ranking.signature_rules import BY_KIND
+from dra_scheduling.fit.ranking.signature_rules import BY_SIGNATURE
 from dra_scheduling.fit.rules import refusals, resource_refusals
 from dra_scheduling.state.node_state import NodeState
 
@@ -112,7 +112,7 @@ def node_groups(kept: KeptFindings, pod_class: PodClass) -> tuple[NodeGroup, ...
     states = kept.device_states(queries)
     # A constraint compares attributes that the states do not tell apart.
     has_constraints = any(claim.rules for query in queries for claim in query.claims)
-    is_by_state = not has_constraints and all(type(rule) in BY_KIND for rule, _ in pod_class.resource_checks)
+    is_by_state = not has_constraints and all(type(rule) in BY_SIGNATURE for rule, _ in pod_class.resource_checks)
     asker, held = _NodeAsker(cluster, pod_class, SearchBudget()), cluster.holds.nodes
     found: dict[Hashable, tuple[NodeView, list[str]]] = {}
     for name in sorted(cluster.nodes):

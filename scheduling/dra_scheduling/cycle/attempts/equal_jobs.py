@@ -8,13 +8,14 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.attempts.prechecks import Chance, StartChances
+from dra_scheduling.cycle.attempts.prechecks import PrecheckResult, Prechecks
 from dra_scheduling.cycle.evictions.preempt import Preemption
 from dra_scheduling.cycle.order import JobPositions
-from dra_scheduling.cycle.pending.equivalence import likeness_of, owners_of, told_to
-from dra_scheduling.cycle.pending.queue_state import EntryState, Likeness, QueueEntry, SetSeat
+from dra_scheduling.cycle.pending.equivalence import equivalence_key_of, owners_of, told_to
+from dra_scheduling.cycle.pending.queue_state import EntryState, EquivalenceKey, QueueEntry, SetSeat
 from dra_scheduling.cycle.pending.scheduling_queue import SAFETY_NET, SchedulingQueue
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSet
 from dra_scheduling.model.crds.holds import MOVE, RESERVATION, Hold
@@ -22,7 +23,7 @@ from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Outcome, Unschedulable
 
 COUNTED = ClusterEvent.ROOM | ClusterEvent.DEVICES | ClusterEvent.CHARGES
-"""What `StartChances` counts. A job that waits for none of this would have more turns in a set than alone."""
+"""What `Prechecks` counts. A job that waits for none of this would have more turns in a set than alone."""
 FREES_ROOM = COUNTED | ClusterEvent.DOMAINS
 FEW_JOBS, EAGER_TRIES = 2, 10
 """While no more jobs wait, each change brings their messages up to date, for so many tries."""
@@ -33,11 +34,13 @@ LONGEST_SILENCE = 1_800.0
 class EqualJobs:
     """Decides which of the jobs in the sets of the queue have a turn."""
 
+    after_turn = OldAttribute("after_attempt")
+
     def __init__(self, cluster: Cluster, queue: SchedulingQueue, preemption: Preemption, *, has_plans: bool) -> None:
         self._cluster, self._queue, self._sets = cluster, queue, queue.sets
         self._has_plans = has_plans
-        self._chances = StartChances(cluster, preemption)
-        self._to_tell: dict[Likeness, str] = {}
+        self._chances = Prechecks(cluster, preemption)
+        self._to_tell: dict[EquivalenceKey, str] = {}
         """By set, the UID of the pod whose refusal the other jobs are to be told."""
         self._may_be_outrun = self._has_hold_ended = False
         cluster.holds.end_watchers.append(self._hold_ended)
@@ -84,7 +87,7 @@ class EqualJobs:
         self._may_be_outrun = False
         return True
 
-    def after_turn(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
+    def after_attempt(self, pod: Pod, found: Sequence[Outcome], now: float) -> None:
         """Let a refused job wait with equal ones. If it is no longer like its set, the next one there is ready."""
         refused = [one for one in found if type(one) is Unschedulable]
         is_refused = bool(refused) and len(refused) == len(found) and refused[0].pod.key == pod.key
@@ -137,11 +140,11 @@ class EqualJobs:
             # It stands for nobody else. A job that joins has this one's likeness checked at its next turn.
             return seat
         job = cluster.jobs.job_of(pods[0])
-        likeness = likeness_of(cluster, job, pods)
+        likeness = equivalence_key_of(cluster, job, pods)
         if likeness is None or not self._sets.has_room_for(likeness):
             return None
         positions = JobPositions(cluster, self._queue.arrival_or_zero)
-        turn, first = min((positions.turn(one.pod, one.arrived), one.uid) for one in entries)
+        turn, first = min((positions.sort_key(one.pod, one.arrived), one.uid) for one in entries)
         return SetSeat(likeness, turn, first, owners_of(job, pods))
 
     def _is_seated(self, entries: Sequence[QueueEntry], seat: SetSeat) -> bool:
@@ -175,7 +178,7 @@ class EqualJobs:
         first = equal.first
         if first[0].state is not EntryState.WAITING:
             return
-        if (chance := self._chance(equal)) is Chance.ROOM:
+        if (chance := self._chance(equal)) is PrecheckResult.ROOM:
             self._queue.rouse(first[0], now, at_once=True)
         elif chance or equal.terms.is_owed_turn:
             for entry in first:
@@ -191,8 +194,8 @@ class EqualJobs:
     def _is_hopeless(self, equal: WaitingSet) -> bool:
         return not equal.terms.is_owed_turn and not self._chance(equal)
 
-    def _chance(self, equal: WaitingSet) -> Chance:
+    def _chance(self, equal: WaitingSet) -> PrecheckResult:
         try:
             return self._chances.of(equal)
         except Exception:  # noqa: BLE001  the turn meets the same defect, and reports it for this job alone
-            return Chance.UNSURE
+            return PrecheckResult.UNSURE

@@ -18,7 +18,12 @@ from dra_scheduling.cluster.pod_placement import NodeHints
 from dra_scheduling.cycle.allocate import POD_STEPS, allocate_job, other_members
 from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch
 from dra_scheduling.cycle.attempts.equal_jobs import EqualJobs
-from dra_scheduling.cycle.background.attempt_search import TurnSearch, current_finding, search_in_full, would_overtake
+from dra_scheduling.cycle.background.attempt_search import (
+    ForegroundSearch,
+    current_result,
+    search_in_full,
+    would_overtake,
+)
 from dra_scheduling.cycle.background.plan_search import find_plan
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError, search_key
 from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, PodCondition, decided
@@ -57,7 +62,7 @@ CALL_PART = 0.4
 """After this part of the patience, a call of `decide` begins no further turn."""
 
 
-class JobTurns:
+class JobAttempts:
     """Decides about the pods that the queue hands out, and puts each back according to its outcome."""
 
     def __init__(  # noqa: PLR0913 - the parts of the loop
@@ -143,7 +148,7 @@ class JobTurns:
             if uid in self.refused:
                 found.setdefault(uid, self.refused[uid])
             elif uid not in found and not (uid in known and is_long()):
-                yield self._take_turn(pod, found, now, may_put_off=uid not in known)
+                yield self._take_turn(pod, found, now, may_defer=uid not in known)
             if uid not in found and uid in known and self._pods.queue.state_of(uid) is EntryState.TAKEN:
                 found[uid] = replace(known[uid], pod=pod)
 
@@ -159,19 +164,19 @@ class JobTurns:
         outcomes: dict[str, Outcome] = {}
         queue, patience, spent = self._pods.queue, self._searches.patience, 0
         is_over = never if patience is None else self._deadlines.start(patience * CALL_PART)
-        admitted = queue.admit_paced(now)
+        admitted = queue.admit_limited(now)
         with self._reporter.timed(Phase.ALLOCATE), closing(self._order.take(now, limit, outcomes)) as pods:
             for pod in pods:
                 if pod.metadata.uid not in outcomes and not self._equal.passes_over(pod):
                     spent += max(self._take_turn(pod, outcomes, now), LEAST_STEPS)
                     self._equal.follow_holds(now)
-                    admitted += self._count_turn(pod, outcomes.get(pod.metadata.uid), now)
+                    admitted += self._count_attempt(pod, outcomes.get(pod.metadata.uid), now)
                 if is_over():
-                    queue.pacing.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
+                    queue.rate_limiter.note_overrun(entry.tenant if (entry := queue.entry(pod)) else "")
                     break
                 if spent >= steps or self._is_new_blockage(outcomes.get(pod.metadata.uid)):
                     break
-        queue.pace(one for one in admitted if one.uid not in outcomes)
+        queue.rate_limit(one for one in admitted if one.uid not in outcomes)
         orders = () if self._both is None else self._both.orders(now)
         for nominated in (one for order in orders for one in order.nominated):
             outcomes.pop(nominated.pod.metadata.uid, None)
@@ -180,23 +185,23 @@ class JobTurns:
         decisions = decided(*told, *self._equal.retold(told))
         return self._completed(replace(decisions, node_claims=orders) if orders else decisions)
 
-    def _count_turn(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
+    def _count_attempt(self, pod: Pod, outcome: Outcome | None, now: float) -> list[QueueEntry]:
         """Let the turn count towards a flood of its tenant; return the paced pods that are ready because of it."""
         queue = self._pods.queue
         entry = queue.entry(pod)
-        if entry is None or not queue.pacing.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
+        if entry is None or not queue.rate_limiter.is_crowded(entry.tenant) or isinstance(outcome, Waiting):
             return []
         if outcome is None and pod.metadata.uid not in self._searches.by_key:
             return []
         kind = kind_of(self.cluster, pod) if isinstance(outcome, Assignment) else None
-        return queue.count_turn(entry.tenant, kind, now)
+        return queue.count_attempt(entry.tenant, kind, now)
 
     def _completed(self, decisions: Decisions) -> Decisions:
         return self._promises.added_to(self._releases.added_to(decisions))
 
-    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_put_off: bool = True) -> int:
+    def _take_turn(self, pod: Pod, outcomes: dict[str, Outcome], now: float, *, may_defer: bool = True) -> int:
         """Add the outcomes of the pod's turn by UID, none after a defect or if it is put off; return its steps."""
-        self._reservations.before_turn(pod, now)
+        self._reservations.before_attempt(pod, now)
         self._reporter.allocating(pod)
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
         try:
@@ -204,13 +209,13 @@ class JobTurns:
             pods = (pod, *others)
             if self.cluster.holds:
                 with lent_to(self.cluster, pods) as self._lent, self._passing(pods):
-                    found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
+                    found, steps = self._in_time(pods, budget, now, may_defer=may_defer)
             else:
                 self._lent = NOTHING_LENT
-                found, steps = self._in_time(pods, budget, now, may_put_off=may_put_off)
-            self._equal.after_turn(pod, found, now)
+                found, steps = self._in_time(pods, budget, now, may_defer=may_defer)
+            self._equal.after_attempt(pod, found, now)
         except TooLongError:
-            self._pods.queue.suspend([one for one in pods if may_put_off and one.metadata.uid not in outcomes], now)
+            self._pods.queue.suspend([one for one in pods if may_defer and one.metadata.uid not in outcomes], now)
             return 0
         except Exception as error:  # noqa: BLE001  whatever it is, it concerns this job alone
             self._promises.withdraw(self._promises.held_by((pod,)))
@@ -243,7 +248,7 @@ class JobTurns:
         return cluster.reservations.waived() if is_owed or has_place else nullcontext()
 
     def _in_time(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_put_off: bool
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, *, may_defer: bool
     ) -> tuple[Sequence[Outcome], int]:
         """Return what `_decide` does. Raises `TooLongError` if the job is to wait for a search in the background."""
         searches, cluster = self._searches, self.cluster
@@ -256,13 +261,13 @@ class JobTurns:
             raise TooLongError
         try:
             if own is None:
-                return self._decide(pods, budget, now, TurnSearch(is_long, is_hard=searches.has_twins(pods)))
-            if own.has_ended and may_put_off:
+                return self._decide(pods, budget, now, ForegroundSearch(is_long, is_hard=searches.has_twins(pods)))
+            if own.has_ended and may_defer:
                 return self._take_over(key, pods, budget, now, is_long)
         except TooLongError:
             pass
-        if may_put_off:
-            self._put_off(key, pods, now)
+        if may_defer:
+            self._defer(key, pods, now)
         raise TooLongError
 
     def _take_over(
@@ -270,7 +275,7 @@ class JobTurns:
     ) -> tuple[Sequence[Outcome], int]:
         """Return what `_decide` does for a job whose search in the background has ended."""
         own = self._searches.by_key[key]
-        search = TurnSearch(is_long, current_finding(self.cluster, own, self._tried(pods), self._hints))
+        search = ForegroundSearch(is_long, current_result(self.cluster, own, self._tried(pods), self._hints))
         try:
             found, steps = self._decide(pods, budget, now, search)
             missed = own.missed if search.has_used_finding else ClusterEvent.NOTHING
@@ -297,7 +302,7 @@ class JobTurns:
         has_promises = self._promises.held_by(pods)
         return self._promises.in_promised_subgroups(next_step(self.cluster, pods)) if has_promises else pods
 
-    def _put_off(self, key: str, pods: Sequence[Pod], now: float) -> None:
+    def _defer(self, key: str, pods: Sequence[Pod], now: float) -> None:
         """Hand the searches of the job's turn to the background."""
         entry = self._pods.queue.entry(pods[0])
         # A snapshot forgets on which nodes a pod's last search gave up, so the next one has to get past these again.
@@ -311,10 +316,10 @@ class JobTurns:
             return self._preemption.look_ahead(refused, now, budget.is_late)
 
         search = partial(search_in_full, self.cluster, self._tried(pods), budget, self._hints, victims_for)
-        self._searches.put_off(key, pods, search)
+        self._searches.defer(key, pods, search)
 
     def _decide(
-        self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: TurnSearch | None
+        self, pods: Sequence[Pod], budget: SearchBudget, now: float, search: ForegroundSearch | None
     ) -> tuple[Sequence[Outcome], int]:
         """Return a job's outcomes and the steps: a free place, else the promised one, else the place of victims."""
         promises = self._promises
@@ -326,10 +331,10 @@ class JobTurns:
         tried = promises.in_promised_subgroups(pods) if held else pods
         found, steps = allocate_job(self.cluster, tried, budget, self._hints, search or TO_THE_END)
         if held:
-            found = promises.after_turn(held, pods, found, now)
+            found = promises.after_attempt(held, pods, found, now)
         if not found or isinstance(found[0], Assignment):
             return found, steps
-        found = self._releases.after_turn(found, now)
+        found = self._releases.after_attempt(found, now)
         refused = refused_among(self.cluster, found)
         if not self._may_evict(refused, now):
             return found, steps

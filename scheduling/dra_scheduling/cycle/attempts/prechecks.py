@@ -1,6 +1,6 @@
 """Tells, for a fraction of the cost of a turn, whether a refused job could start or evict by now.
 
-Only `Chance.NONE` is a proof. For everything else the job has a turn, which decides.
+Only `PrecheckResult.NONE` is a proof. For everything else the job has a turn, which decides.
 """
 
 from collections.abc import Collection, Hashable
@@ -30,7 +30,7 @@ from dra_scheduling.victims.preemptor import Preemptor, preemptor_of
 NO_MORE = QueueSums()
 
 
-class Chance(IntEnum):
+class PrecheckResult(IntEnum):
     """What a turn would bring."""
 
     NONE = 0
@@ -50,13 +50,13 @@ class _Ask(NamedTuple):
     """What its queue is charged at least; nothing if it is open which of the pods would be placed."""
 
 
-class StartChances:
+class Prechecks:
     """Answers for the first jobs of sets. Sets that differ only in part share that part of the answer."""
 
     def __init__(self, cluster: Cluster, preemption: Preemption) -> None:
         self._cluster, self._preemption = cluster, preemption
         self._asks: dict[Hashable, _Ask] = {}
-        self._room: dict[Hashable, Chance] = {}
+        self._room: dict[Hashable, PrecheckResult] = {}
         self._rights: dict[Hashable, bool] = {}
         self._budget = SearchBudget(steps=POD_STEPS)
 
@@ -72,34 +72,36 @@ class StartChances:
         self._room.clear()
         self._rights.clear()
 
-    def of(self, equal: WaitingSet) -> Chance:
+    def of(self, equal: WaitingSet) -> PrecheckResult:
         """Return the chance of the first job of a set."""
         likeness = equal.likeness
         shape = likeness.pods, likeness.terms
-        if self._room.get(shape) is Chance.NONE and self._rights.get(shape) is False:
-            return Chance.NONE
+        if self._room.get(shape) is PrecheckResult.NONE and self._rights.get(shape) is False:
+            return PrecheckResult.NONE
         ask = self._ask(equal)
         if ask is None:
-            return Chance.UNSURE
+            return PrecheckResult.UNSURE
         is_within = self._is_within_limits(ask)
         if shape not in self._room:
             with self._cluster.reservations.waived():
-                self._room[shape] = self._room_for(equal, ask, ()) if is_within else Chance.NONE
+                self._room[shape] = self._room_for(equal, ask, ()) if is_within else PrecheckResult.NONE
         if self._room[shape] and (chance := self._beside_reservations(equal, ask, self._room[shape])):
             return chance
         if shape not in self._rights:
             preemptor = ask.preemptor if is_within else replace(ask.preemptor, is_over_limit=True)
             self._rights[shape] = self._preemption.has_rights(preemptor, ask.least)
-        return Chance.UNSURE if self._rights[shape] else Chance.NONE
+        return PrecheckResult.UNSURE if self._rights[shape] else PrecheckResult.NONE
 
-    def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: Chance) -> Chance:
+    def _beside_reservations(self, equal: WaitingSet, ask: _Ask, without: PrecheckResult) -> PrecheckResult:
         reserved = self._cluster.reservations
         closed = tuple(tuple(reserved.closed_to(pod)) for pod, _ in ask.kinds) if reserved.terms else ()
         if not any(closed):
             return without
         # A job that only reservations keep out is to say whose they are.
         untold = (terms.number for key, terms in reserved.terms.items() if key not in equal.terms.reserving)
-        return self._room_for(equal, ask, closed) or (Chance.UNSURE if set(closed[0]) & set(untold) else Chance.NONE)
+        return self._room_for(equal, ask, closed) or (
+            PrecheckResult.UNSURE if set(closed[0]) & set(untold) else PrecheckResult.NONE
+        )
 
     def _ask(self, equal: WaitingSet) -> _Ask | None:
         entries, known = equal.first, self._asks.get(equal.likeness)
@@ -129,7 +131,7 @@ class StartChances:
             return any(not isinstance(cluster.limits.verdict(pod), Refusal) for pod, _ in ask.kinds)
         return cluster.limits.has_room(pods[0], ask.least, NO_MORE)
 
-    def _room_for(self, equal: WaitingSet, ask: _Ask, closed: Hashable) -> Chance:
+    def _room_for(self, equal: WaitingSet, ask: _Ask, closed: Hashable) -> PrecheckResult:
         # Without a ceiling, the queue makes no difference to the nodes.
         if self._cluster.queues and self._cluster.limits.has_ceiling(ask.kinds[0][0]):
             return self._counted(ask)
@@ -138,29 +140,29 @@ class StartChances:
             self._room[key] = self._counted(ask)
         return self._room[key]
 
-    def _counted(self, ask: _Ask) -> Chance:
+    def _counted(self, ask: _Ask) -> PrecheckResult:
         """Count the pods that the nodes would take, each class by itself and without the rules across nodes."""
         cluster, room = self._cluster, 0
         devices = ClaimDevices(cluster.pools, cluster.ledger, cluster.classes)
         for pod, count in ask.kinds:
             found = self._class_of(pod)
             if found is None or found.refusal is not None:
-                return Chance.UNSURE
+                return PrecheckResult.UNSURE
             local = found.local or found
             ranking = local.ordered.ranking
             evaluator = Evaluator(local, cluster.nodes, devices, self._budget, cluster.changes)
             ranking.refresh(cluster.nodes, cluster.changes, evaluator.evaluate)
             self._budget = self._budget.after(evaluator.steps)
             if self._budget.is_spent:
-                return Chance.UNSURE
+                return PrecheckResult.UNSURE
             if 0 < len(ranking.fits) < count:
                 bounds = NodeRoom(cluster, local, ask.preemptor.demands[0].shared)
                 room += min(sum(bounds.on(cluster.nodes[node]).pods for node in ranking.fits), count)
             else:
                 room += min(len(ranking.fits), count)
         if room < ask.preemptor.count:
-            return Chance.NONE
-        return Chance.ROOM if ask.is_plain else Chance.UNSURE
+            return PrecheckResult.NONE
+        return PrecheckResult.ROOM if ask.is_plain else PrecheckResult.UNSURE
 
     def _class_of(self, pod: Pod) -> PodClass | None:
         cluster = self._cluster

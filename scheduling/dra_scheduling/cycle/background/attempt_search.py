@@ -27,13 +27,13 @@ from dra_scheduling.cycle.background.result_checks import (
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, LongSearch, TooLongError
 from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.pending.scheduling_queue import FREES_ROOM, SchedulingQueue
-from dra_scheduling.cycle.search_results import FoundVictims, SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult, FoundVictims
 from dra_scheduling.fit.rules import static_refusal
 from dra_scheduling.gangs.job_placement import JobPlacement
 from dra_scheduling.jobs.system_pods import is_system_pod
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.state.assignments import Assignment, Outcome, Refused
-from dra_scheduling.victims.actions import SearchResult, SearchTurn, find_victims
+from dra_scheduling.victims.actions import SearchAttempt, SearchResult, find_victims
 from dra_scheduling.victims.occupants import Occupants
 from dra_scheduling.victims.preemptor import Preemptor, refused_among
 from dra_scheduling.victims.settings import EvictionSettings
@@ -43,10 +43,10 @@ MOST_GUARDS = 8
 MAY_FIT_NOW = FREES_ROOM | ClusterEvent.SLICES
 
 
-class TurnSearch(PlaceSearch):
+class ForegroundSearch(PlaceSearch):
     """Raises `TooLongError` unless a search ends before it `is_long`, or the job's `finding` still holds."""
 
-    def __init__(self, is_long: IsLate, finding: SearchFinding | None = None, *, is_hard: bool = False) -> None:
+    def __init__(self, is_long: IsLate, finding: BackgroundResult | None = None, *, is_hard: bool = False) -> None:
         """For a job that `is_hard`, no search for victims is begun."""
         self._ask, self._finding, self._is_hard = is_long, finding, is_hard
         self._was_long = False
@@ -90,7 +90,7 @@ class TurnSearch(PlaceSearch):
         preemptor: Preemptor,
         settings: EvictionSettings,
         now: float,
-        turn: SearchTurn,
+        turn: SearchAttempt,
         is_late: IsLate,  # noqa: ARG002  the patience ends first
     ) -> SearchResult:
         """Return what the function of that name returns."""
@@ -130,19 +130,19 @@ def search_in_full(
     budget: SearchBudget,
     hints: HintsOf,
     victims_for: Callable[[Sequence[Refused]], FoundVictims | None],
-) -> SearchFinding:
+) -> BackgroundResult:
     """Return the job's free places, else its victims if it may search for any. The cluster stays as it is."""
     with cluster.statement():
         outcomes, _ = allocate_job(cluster, pods, budget, hints)
     places, refused = as_places(outcomes), refused_among(cluster, outcomes)
     victims = victims_for(refused) if refused and not places else None
-    found = SearchFinding(basis="", places=places, refusals=as_refusals(outcomes), victims=victims)
+    found = BackgroundResult(basis="", places=places, refusals=as_refusals(outcomes), victims=victims)
     return replace(found, basis=job_basis(cluster, pods, hints, places_in(found)))
 
 
-def current_finding(
+def current_result(
     cluster: Cluster, own: LongSearch | None, pods: Sequence[Pod], hints: HintsOf
-) -> SearchFinding | None:
+) -> BackgroundResult | None:
     """Return the finding of a search unless the job has changed since, without the refusals that must not count."""
     if own is None or (found := own.finding) is None:
         return None
@@ -151,7 +151,7 @@ def current_finding(
     return replace(found, refusals=()) if _refusal_harms(cluster, own.missed, found, pods) else found
 
 
-def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: SearchFinding, pods: Sequence[Pod]) -> bool:
+def _refusal_harms(cluster: Cluster, missed: ClusterEvent, found: BackgroundResult, pods: Sequence[Pod]) -> bool:
     """Whether a refusal that may be outdated would evict, or end a promise whose victims are gone."""
     at = cluster.placements
     if held := [one for pod in pods if (one := at.promise_of(pod.metadata.uid)) is not None]:

@@ -11,7 +11,7 @@ from dra_scheduling.basics.digests import digest_of
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.background.result_checks import pods_basis
 from dra_scheduling.cycle.background.searches import PLAN, BackgroundSearches, TooLongError
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning import PlanOptions, ProvisioningResult, plan_in_steps
 
@@ -41,7 +41,7 @@ def find_plan(
     with closing(plan_in_steps(cluster, pods, short)) as steps:
         result = _to_the_end(steps, is_late)
     if result is None or was_long:
-        searches.put_off(PLAN, pods, partial(_plan_in_full, cluster, pods, options))
+        searches.defer(PLAN, pods, partial(_plan_in_full, cluster, pods, options))
         raise TooLongError
     return result
 
@@ -56,9 +56,9 @@ def _to_the_end(steps: PlanSteps, is_late: IsLate) -> ProvisioningResult | None:
     return None
 
 
-def _plan_in_full(cluster: Cluster, pods: Sequence[Pod], options: PlanOptions) -> SearchFinding:
+def _plan_in_full(cluster: Cluster, pods: Sequence[Pod], options: PlanOptions) -> BackgroundResult:
     plan = _to_the_end(plan_in_steps(cluster, pods, options), never) or ProvisioningResult()
-    return SearchFinding(basis=_basis(cluster, pods, plan), plan=plan)
+    return BackgroundResult(basis=_basis(cluster, pods, plan), plan=plan)
 
 
 def _basis(cluster: Cluster, pods: Iterable[Pod], plan: ProvisioningResult) -> str:
@@ -72,7 +72,7 @@ def _basis(cluster: Cluster, pods: Iterable[Pod], plan: ProvisioningResult) -> s
     return digest_of((pods_basis(pods), pools, extended, hosts, nodes, plan.created and sorted(inventory.claims)))
 
 
-def _checked(cluster: Cluster, pods: Sequence[Pod], found: SearchFinding) -> ProvisioningResult | None:
+def _checked(cluster: Cluster, pods: Sequence[Pod], found: BackgroundResult) -> ProvisioningResult | None:
     """Return the plan with the pods as they are now; None if anything has changed that it rests on."""
     if (plan := found.plan) is None or found.basis != _basis(cluster, pods, plan):
         return None

@@ -17,7 +17,7 @@ from dra_scheduling.cluster.held_places import allocations_of
 from dra_scheduling.cluster.pod_placement import HintsOf, assignment_of
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cluster.statement import Statement
-from dra_scheduling.cycle.search_results import FoundPlace, FoundRefusal, FoundUnit, FoundVictims, SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult, FoundPlace, FoundRefusal, FoundUnit, FoundVictims
 from dra_scheduling.gangs.device_choices import placement_with
 from dra_scheduling.model.crds.bindrequests import CONSOLIDATE
 from dra_scheduling.model.pods import Pod
@@ -52,7 +52,7 @@ def job_basis(cluster: Cluster, pods: Sequence[Pod], hints: HintsOf, places: Ite
     return digest_of((pods_basis(pods), members, terms, running, labels, topologies))
 
 
-def places_in(finding: SearchFinding) -> tuple[FoundPlace, ...]:
+def places_in(finding: BackgroundResult) -> tuple[FoundPlace, ...]:
     """Return the places of the job, be they free or those of victims."""
     return finding.places if finding.victims is None else finding.victims.places
 

@@ -11,6 +11,7 @@ from typing import Protocol
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import present_class
@@ -19,7 +20,7 @@ from dra_scheduling.cycle.order import REPAIR_PRIORITY
 from dra_scheduling.cycle.part import LoopPart
 from dra_scheduling.cycle.pending.queue_state import EntryState
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.fit.reserved_nodes import ShareRank
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.pods import Pod
@@ -42,14 +43,14 @@ class TooLongError(Exception):
 class Background(Protocol):
     """Runs searches outside of the loop."""
 
-    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+    def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         """Run the search on the cluster as it is during this call; `SearchEnded` is to follow in any case."""
 
 
 class NoBackground:
     """For a replay, whose recording has the findings."""
 
-    def start(self, number: int, search: Callable[[], SearchFinding]) -> None:
+    def start(self, number: int, search: Callable[[], BackgroundResult]) -> None:
         """Do nothing."""
 
 
@@ -70,7 +71,7 @@ class LongSearch(msgspec.Struct, kw_only=True):
     has_ended: bool = False
     was_called: bool = False
     """Whether its pods were given the turn in which it starts, or in which its finding is used."""
-    finding: SearchFinding | None = None
+    finding: BackgroundResult | None = None
     stale: int = 0
     """How many of its findings were of no use."""
     missed: ClusterEvent = ClusterEvent.NOTHING
@@ -98,6 +99,8 @@ def search_key(cluster: Cluster, pods: Sequence[Pod]) -> str:
 
 class BackgroundSearches(LoopPart):
     """The long searches by key, the first to be given up first."""
+
+    put_off = OldAttribute("defer")
 
     def __init__(
         self,
@@ -188,7 +191,7 @@ class BackgroundSearches(LoopPart):
         shape = self._shape(pods)
         return all(len(others) == len(pods) and self._shape(others) == shape for others in last)
 
-    def put_off(self, key: str, pods: Sequence[Pod], search: Callable[[], SearchFinding]) -> None:
+    def defer(self, key: str, pods: Sequence[Pod], search: Callable[[], BackgroundResult]) -> None:
         """Let the search go on in the background, at once unless another job's does."""
         before, cluster = self.by_key.get(key), self._cluster
         job, entry = cluster.jobs.job_of(pods[0]), self._queue.entry(pods[0])
@@ -219,7 +222,7 @@ class BackgroundSearches(LoopPart):
         self._running.pop(key, None)
         if (ended := self.by_key.pop(key, None)) is None:
             return
-        if self._queue.pacing.floods(ended.tenant):
+        if self._queue.rate_limiter.floods(ended.tenant):
             # Its other searches go to the end of the line.
             for other in [other for other, one in self.by_key.items() if one.tenant == ended.tenant]:
                 self.by_key[other] = self.by_key.pop(other)
@@ -248,7 +251,7 @@ class BackgroundSearches(LoopPart):
                 return key if one.has_ended else None
         if self._running or not self.by_key:
             return None
-        floods, by_key = self._queue.pacing.floods, self.by_key
+        floods, by_key = self._queue.rate_limiter.floods, self.by_key
         new = (key for key, one in by_key.items() if not (one.is_repeated or floods(one.tenant)))
         return max((next(iter(by_key)), *new), key=lambda key: (not floods(by_key[key].tenant), by_key[key].priority))
 

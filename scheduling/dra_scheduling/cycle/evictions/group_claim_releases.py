@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
@@ -31,11 +32,13 @@ _Releases = dict[ClaimRelease, ObjectKey]
 class GroupReleases:
     """Gathers the releases of one call of `decide`."""
 
+    after_turn = OldAttribute("after_attempt")
+
     def __init__(self, cluster: Cluster, forced: CooldownHolds, promises: PromisedJobs) -> None:
         self._cluster, self._forced, self._promises = cluster, forced, promises
         self._requests: dict[tuple[ClaimRelease, ...], Pod] = {}
 
-    def after_turn(self, found: Sequence[Outcome], now: float) -> Sequence[Outcome]:
+    def after_attempt(self, found: Sequence[Outcome], now: float) -> Sequence[Outcome]:
         """Return the outcomes of a job without a place. It seeks no victims or nodes near devices it gives up."""
         if not self._cluster.claims.of_groups:
             return found

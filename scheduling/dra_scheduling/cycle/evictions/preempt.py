@@ -21,7 +21,7 @@ from dra_scheduling.cycle.search_results import FoundVictims
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.queues.amounts import Amounts
 from dra_scheduling.state.assignments import Outcome, Refused, Unschedulable
-from dra_scheduling.victims.actions import FIRST_TURN, SearchResult, SearchTurn, find_victims, rights_of
+from dra_scheduling.victims.actions import FIRST_ATTEMPT, SearchAttempt, SearchResult, find_victims, rights_of
 from dra_scheduling.victims.consolidation import Consolidate, may_move
 from dra_scheduling.victims.final_check import ForJob, eviction_refusal
 from dra_scheduling.victims.idle_claims import idle_claims_in_the_way
@@ -37,7 +37,7 @@ MAY_EVICT = RELEASED | NEW_RIGHTS | ClusterEvent.NODE | ClusterEvent.SLICES
 """Nodes and devices that are of no use to the job may take a pod that consolidation moves."""
 PROMISE_STEPS = 1_500
 """The work around a successful search, so that a call of `decide` ends after a few dozen of them."""
-FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchTurn, IsLate], SearchResult]
+FindVictims = Callable[[Occupants, Preemptor, EvictionSettings, float, SearchAttempt, IsLate], SearchResult]
 
 
 class Preemption(LoopPart):
@@ -132,7 +132,7 @@ class Preemption(LoopPart):
         preemptor = preemptor_of(self._cluster, refused)
         if preemptor is None or self.pauses.is_paused(preemptor, now):
             return None
-        occupants, turn = self.occupants, self.pauses.next_turn(preemptor, now)
+        occupants, turn = self.occupants, self.pauses.next_attempt(preemptor, now)
         return as_victims(occupants, preemptor, find_victims(occupants, preemptor, self.settings, now, turn, is_late))
 
     def checked(
@@ -140,7 +140,7 @@ class Preemption(LoopPart):
         preemptor: Preemptor,
         now: float,
         is_late: IsLate,
-        turn: SearchTurn = FIRST_TURN,
+        turn: SearchAttempt = FIRST_ATTEMPT,
         find: FindVictims = find_victims,
     ) -> SearchResult:
         """Return the result of one search, with victims only if they may be evicted now."""
@@ -199,7 +199,7 @@ class Preemption(LoopPart):
         if key in self._results:
             self.pauses.forget(preemptor.uid)
             return replace(self._results[key], steps=0)
-        turn = self.pauses.next_turn(preemptor, now)
+        turn = self.pauses.next_attempt(preemptor, now)
         result = self.checked(preemptor, now, is_late, turn, find)
         if result.victims is not None:
             self.pauses.forget(preemptor.uid)

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent, FoldedReason, in_short
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
@@ -40,6 +41,8 @@ MAY_FIT_DEVICES = (MAY_FIT & ~ClusterEvent.ROOM) | ClusterEvent.NOMINATIONS
 
 class PromisedJobs(LoopPart):
     """Gathers what happens to promises during one call of `decide`."""
+
+    after_turn = OldAttribute("after_attempt")
 
     def __init__(
         self,
@@ -194,7 +197,7 @@ class PromisedJobs(LoopPart):
         leaves = {jobs.leaf_of(job, pod) for pod in pods if self.held_by((pod,))}
         return [pod for pod in pods if jobs.leaf_of(job, pod) in leaves]
 
-    def after_turn(
+    def after_attempt(
         self, held: Sequence[Promise], pods: Sequence[Pod], found: Sequence[Outcome], now: float
     ) -> Sequence[Outcome]:
         """Return the outcomes of a job that had promises. It keeps them only while it waits for victims."""

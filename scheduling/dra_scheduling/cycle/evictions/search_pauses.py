@@ -10,8 +10,9 @@ from math import inf
 from msgspec import field
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.model.base import Value
-from dra_scheduling.victims.actions import SearchResult, SearchTurn
+from dra_scheduling.victims.actions import SearchAttempt, SearchResult
 from dra_scheduling.victims.preemptor import Preemptor
 
 STEPS_PER_SECOND = 20_000
@@ -39,6 +40,8 @@ class PausedSearch(Value, frozen=True, kw_only=True):
 
 class SearchPauses:
     """The last search in vain of each job, by `Preemptor.uid`. Equal jobs share one."""
+
+    next_turn = OldAttribute("next_attempt")
 
     def __init__(self, state: Mapping[str, PausedSearch]) -> None:
         self._by_job = dict(state)
@@ -82,15 +85,15 @@ class SearchPauses:
         self._recent.add(preemptor.uid)
         return SearchResult(message=shared.message, retry_at=shared.retry_at)
 
-    def next_turn(self, preemptor: Preemptor, now: float) -> SearchTurn:
+    def next_attempt(self, preemptor: Preemptor, now: float) -> SearchAttempt:
         """Return where the job's search goes on, and with how many others it shares the steps."""
         own = self._by_job.get(preemptor.uid)
         jobs = self._recent if now >= self._looked_at else self._by_job
         self._recent, self._looked_at = {uid for uid in jobs if now < self._by_job[uid].until}, now
         others = {self._by_job[uid].searcher for uid in self._recent} - {preemptor.uid}
-        return SearchTurn(searched={} if own is None else own.searched, jobs=1 + len(others))
+        return SearchAttempt(searched={} if own is None else own.searched, jobs=1 + len(others))
 
-    def pause(self, preemptor: Preemptor, turn: SearchTurn, result: SearchResult, now: float) -> SearchResult:
+    def pause(self, preemptor: Preemptor, turn: SearchAttempt, result: SearchResult, now: float) -> SearchResult:
         """Start the pause after a search in vain. Return the result, with the time of the next turn."""
         seconds = turn.jobs * result.steps / STEPS_PER_SECOND
         earlier = self._by_job[preemptor.uid].restart_at if turn.searched else None

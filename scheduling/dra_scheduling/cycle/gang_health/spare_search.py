@@ -69,28 +69,28 @@ class SpareSearch(LoopPart):
         """By gang, when victims are sought next."""
         self._evicting: dict[str, float] = {}
         """By UID, the pods that count as victims, and until when."""
-        self._is_stirred = state.is_stirred
+        self._is_dirty = state.is_stirred
         for uid, until in state.evicting:
             self._count_as_victim(uid, until)
-        cluster.holds.wake_watchers.append(self._stir)
+        cluster.holds.wake_watchers.append(self._mark_dirty)
 
     def saved(self) -> Mapping[str, object]:
         """Return the times of searches and evictions."""
         due, evicting = tuple(sorted(self._due.items())), tuple(sorted(self._evicting.items()))
-        return {"spares": SpareState(due, evicting, self._is_stirred)}
+        return {"spares": SpareState(due, evicting, self._is_dirty)}
 
     def next_time(self) -> float | None:
         """Return when a gang is searched for, or an eviction should have begun."""
         wanting = self.replacements.wanting
         if not (wanting or self._evicting):
             return None
-        searches = (0.0 if self._is_stirred else self._due.get(key, 0.0) for key in wanting)
+        searches = (0.0 if self._is_dirty else self._due.get(key, 0.0) for key in wanting)
         return min((*searches, *self._evicting.values()))
 
     def after_change(self, change: ObservedChange, wake: ClusterEvent) -> None:  # noqa: ARG002  part of the protocol
         """Note that a spare may have become free."""
         if self.replacements.wanting and wake & MAY_EVICT:
-            self._stir()
+            self._mark_dirty()
 
     def observe_event(self, event: Event, now: float) -> None:  # noqa: ARG002  part of the protocol
         """Leave the evictions that have not begun to the next leader."""
@@ -111,7 +111,7 @@ class SpareSearch(LoopPart):
     def decide(self, now: float) -> Decisions:
         """Hold spares, the gangs of higher priority first; return the evictions that this takes."""
         wanting, jobs = self.replacements.wanting, self._cluster.jobs
-        is_stirred, self._is_stirred = self._is_stirred, False
+        is_dirty, self._is_dirty = self._is_dirty, False
         if not (wanting or self._due):
             return NO_DECISIONS
         self._due = {key: when for key, when in self._due.items() if key in wanting}
@@ -119,14 +119,14 @@ class SpareSearch(LoopPart):
         for job in sorted(filter(None, map(jobs.get, wanting)), key=lambda one: (-one.priority, one.rank)):
             is_due = self._due.get(job.key, 0.0) <= now
             try:
-                evictions += self._serve(job, now, is_due=is_due) if is_due or is_stirred else ()
+                evictions += self._serve(job, now, is_due=is_due) if is_due or is_dirty else ()
             except Exception as error:  # noqa: BLE001  whatever it is, it concerns this gang alone
                 self._due[job.key] = now + AGAIN_SECONDS
                 self._reporter.failed(Phase.ALLOCATE, error, ())
         return self._preemption.promises.added_to(Decisions(stale=tuple(evictions)))
 
-    def _stir(self) -> None:
-        self._is_stirred = bool(self.replacements.wanting)
+    def _mark_dirty(self) -> None:
+        self._is_dirty = bool(self.replacements.wanting)
 
     def _serve(self, job: Job, now: float, *, is_due: bool) -> list[StaleGang]:
         cluster, holds = self._cluster, self.replacements.reviewed(job.key)

@@ -13,6 +13,7 @@ from math import inf
 import msgspec
 from msgspec.structs import replace
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.charges.queue_sums import QueueSums
 from dra_scheduling.cluster import Cluster
@@ -35,7 +36,7 @@ from dra_scheduling.victims.room_times import OVERDUE_SECONDS, FreeRoom, RoomTim
 
 DEFAULT_WAIT = 900.0
 MOST_RESERVATIONS = 8
-PATIENCE = 12 * 3_600.0
+STALL_SECONDS = 12 * 3_600.0
 """If none of the awaited pods ends for so long, or for as long as the job had waited before, they count as staying."""
 RELEASE_SECONDS = 120.0
 """For so long a review waits for the devices of a pod that has ended."""
@@ -91,6 +92,8 @@ class _Round(msgspec.Struct):
 
 class Reservations(LoopPart):
     """Makes, moves and ends the holds of reservations. With negative `seconds` it only ends those that it finds."""
+
+    before_turn = OldAttribute("before_attempt")
 
     def __init__(
         self,
@@ -160,7 +163,7 @@ class Reservations(LoopPart):
         if isinstance(pod := change.value, Pod) and (change.is_removed or not self._cluster.is_pending(pod)):
             self._drop(pod.metadata.uid)
         if wake & _CHANGES_NODES or (change.is_removed and isinstance(change.value, Node)):
-            self._doubt()
+            self._invalidate()
         elif wake & _FREES and (self._jobs or self._called):
             self._due = 0.0
 
@@ -175,7 +178,7 @@ class Reservations(LoopPart):
         elif self._lines.pods and not isinstance(outcome, OutOfBudget):
             self._drop(uid)
 
-    def before_turn(self, pod: Pod, now: float) -> None:
+    def before_attempt(self, pod: Pod, now: float) -> None:
         """Let the next in line reserve as soon as a job has started, before later jobs take the room that is free."""
         if not self._lines.pods and not self._reserved.terms:
             return
@@ -233,13 +236,13 @@ class Reservations(LoopPart):
 
     def _regrouped(self, pods: Iterable[Pod]) -> None:
         if self._lines.pods and any(pod.metadata.uid in self._lines.pods for pod in pods):
-            self._doubt()
+            self._invalidate()
 
     def _retimed(self, pods: Iterable[Pod]) -> None:
         if self._jobs and any(self._reserved.on(pod.spec.node_name) for pod in pods):
             self._due = 0.0
 
-    def _doubt(self) -> None:
+    def _invalidate(self) -> None:
         """Have the rules asked again at the next review."""
         self._jobs = {key: replace(one, counted={}) for key, one in self._jobs.items()}
         self._due = 0.0
@@ -345,7 +348,7 @@ class Reservations(LoopPart):
     def _lapses_at(self, job: ReservingJob, first: RefusedPod) -> float:
         terms = self._reserved.terms.get(job.job)
         start = max(job.progress, (terms and terms.lent_until) or 0.0)
-        return start + max(PATIENCE, job.progress - first.since)
+        return start + max(STALL_SECONDS, job.progress - first.since)
 
     def _give_up_on_pods(self, job: ReservingJob, first: RefusedPod, now: float) -> _Review | None:
         """Count the awaited pods as staying once the patience with them has run out."""

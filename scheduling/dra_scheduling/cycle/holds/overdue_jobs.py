@@ -11,7 +11,7 @@ from dra_scheduling.basics.pod_requests import pod_requests
 from dra_scheduling.basics.times import doubling_pause, seconds_of
 from dra_scheduling.charges.device_measure import alternatives_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import JobPositions, JobTurn
+from dra_scheduling.cycle.order import JobPositions, JobSortKey
 from dra_scheduling.extended_resources.resource_names import is_extended_name
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
@@ -30,7 +30,7 @@ class RefusedPod(Value, frozen=True, kw_only=True):
     due: float
     pauses: int = 0
     line: str = ""
-    turn: JobTurn | None = None
+    turn: JobSortKey | None = None
 
 
 class OverdueLines:
@@ -40,7 +40,7 @@ class OverdueLines:
         self._cluster, self._seconds = cluster, seconds
         self.pods: dict[str, RefusedPod] = {}
         self._timers: list[tuple[float, str]] = []
-        self._lines: dict[str, list[tuple[JobTurn, str]]] = {}
+        self._lines: dict[str, list[tuple[JobSortKey, str]]] = {}
         for one in state:
             self._set(one)
 
@@ -90,7 +90,7 @@ class OverdueLines:
                 del self.pods[one.uid]
                 continue
             positions = positions or JobPositions(self._cluster)
-            one = replace(one, line=reserving_line(self._cluster, pod), turn=positions.turn(pod, one.since))
+            one = replace(one, line=reserving_line(self._cluster, pod), turn=positions.sort_key(pod, one.since))
             self._set(one)
             is_changed |= self.first(one.line) is one
         return is_changed

@@ -13,7 +13,7 @@ from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import controller_of
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
-from dra_scheduling.cycle.pending.queue_state import Likeness
+from dra_scheduling.cycle.pending.queue_state import EquivalenceKey
 from dra_scheduling.jobs.job import Job
 from dra_scheduling.jobs.members.membership import member_rank
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
@@ -31,7 +31,7 @@ def owners_of(job: Job, pods: Sequence[Pod]) -> tuple[tuple[str, str, str], ...]
     return (job.key, *sorted({controller_of(pod) for pod in pods if pod.metadata.controller is not None}))
 
 
-def likeness_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Likeness | None:
+def equivalence_key_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> EquivalenceKey | None:
     """Return what the pods of one turn have in common with equal jobs; None if their case is their own."""
     jobs = cluster.jobs
     if job.claims or job.preemption_delay or cluster.failed_starts.of(job) or (job.is_gang and jobs.tally(job).counts):
@@ -46,7 +46,7 @@ def likeness_of(cluster: Cluster, job: Job, pods: Sequence[Pod]) -> Likeness | N
     # A pod's class does not tell whether others use the same claim, and so need no further devices.
     users = Counter(key for pod in pods for key in claim_keys(pod).values())
     shared = sorted(key for key, count in users.items() if count > 1)
-    return Likeness(
+    return EquivalenceKey(
         pods=digest_of((sorted(filter(None, members)), job.root, *shared)),
         terms=digest_of((job.queue, job.priority, job.preemptibility, policies, job.key.kind, own)),
         run_time=repr(sorted({tuple(run_time_of(jobs, pod)) for pod in pods})),

@@ -8,7 +8,7 @@ import heapq
 from collections.abc import Container, Generator, Iterable, Iterator
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobTurn, in_turn
+from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobSortKey, sorted_pods
 from dra_scheduling.cycle.pending.queue_state import EntryState, QueueEntry
 from dra_scheduling.cycle.pending.scheduling_queue import SchedulingQueue
 from dra_scheduling.model.pods import Pod
@@ -19,7 +19,7 @@ from dra_scheduling.queues.queue_order import ServingOrder
 EARLY_REFUSALS = 20
 """After so many pods were tried ahead of their time in vain, a call tries no more of them."""
 
-_Heap = list[tuple[JobTurn, int, QueueEntry]]
+_Heap = list[tuple[JobSortKey, int, QueueEntry]]
 
 
 class JobOrder:
@@ -73,22 +73,24 @@ class JobOrder:
 
     def _in_batch(self, now: float, limit: int) -> Iterator[Pod]:
         queue = self._queue
-        batch = in_turn(self._cluster, queue.take(now, limit), queue.arrival)[::-1]
+        batch = sorted_pods(self._cluster, queue.take(now, limit), queue.arrival)[::-1]
         try:
             while batch and limit:
                 ready, limit = queue.ready, limit - 1
                 yield batch.pop()
                 if queue.ready > ready:
                     # The next of a set of equal jobs may rank before the rest.
-                    batch = in_turn(self._cluster, (*batch, *queue.take(now, queue.ready - ready)), queue.arrival)[::-1]
+                    batch = sorted_pods(self._cluster, (*batch, *queue.take(now, queue.ready - ready)), queue.arrival)[
+                        ::-1
+                    ]
         finally:
             queue.put_back(reversed(batch), now)
 
     def _sort_in(self, now: float) -> None:
         for entry in self._queue.hand_over(now):
-            self._push(entry, entry.job_turn or self._positions.turn(entry.pod, entry.arrived))
+            self._push(entry, entry.job_turn or self._positions.sort_key(entry.pod, entry.arrived))
 
-    def _push(self, entry: QueueEntry, turn: JobTurn) -> None:
+    def _push(self, entry: QueueEntry, turn: JobSortKey) -> None:
         entry.job_turn = turn
         self._touched.add(turn.queue)
         heaps = self._ready if entry.state is EntryState.READY else self._delayed
@@ -148,7 +150,7 @@ class JobOrder:
             is_open = self._queue.is_current(ticket, uid) and uid not in decided
             if is_open and ticket in self._steady:
                 return heap
-            current = self._positions.turn(entry.pod, entry.arrived) if is_open else None
+            current = self._positions.sort_key(entry.pod, entry.arrived) if is_open else None
             if current == turn:
                 if self._cluster.jobs.group_of(entry.pod) is None:
                     self._steady.add(ticket)
@@ -163,7 +165,7 @@ class JobOrder:
 def in_job_order(cluster: Cluster, pods: Iterable[Pod], decided: Container[str] = ()) -> Iterator[Pod]:
     """Yield these pods in the order of the loop; decide each before asking for the next."""
     if not _has_queues_or_groups(cluster):
-        yield from in_turn(cluster, pods)
+        yield from sorted_pods(cluster, pods)
         return
     queue = SchedulingQueue()
     for pod in pods:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import JobTurn, Turn, turn_of
+from dra_scheduling.cycle.order import JobSortKey, SortKey, sort_key_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
@@ -38,7 +38,7 @@ class BindFailures(Value, frozen=True, kw_only=True):
 NO_FAILURES = BindFailures()
 
 
-class Likeness(NamedTuple):
+class EquivalenceKey(NamedTuple):
     """Digests of what equal jobs have in common. `is_own` if only pods of one job can have it."""
 
     pods: str
@@ -50,8 +50,8 @@ class Likeness(NamedTuple):
 class SetSeat(NamedTuple):
     """The place of a job among equal ones. `first` is the UID of its first pod; places may be held for `owners`."""
 
-    likeness: Likeness
-    turn: JobTurn
+    likeness: EquivalenceKey
+    turn: JobSortKey
     first: str
     owners: tuple[tuple[str, str, str], ...]
 
@@ -89,7 +89,7 @@ class QueueEntry(msgspec.Struct, kw_only=True):
     tries: int = 0
     settled: float = 0.0
     is_due: bool = False
-    job_turn: JobTurn | None = None
+    job_turn: JobSortKey | None = None
     """Where `JobOrder` has sorted it in since it last became ready."""
     ticket: int = 0
     """What lies in a heap counts only while it carries the entry's present ticket."""
@@ -105,9 +105,9 @@ class QueueEntry(msgspec.Struct, kw_only=True):
         return self.pod.metadata.uid
 
     @property
-    def turn(self) -> Turn:
+    def turn(self) -> SortKey:
         """Its place among those that are ready."""
-        return turn_of(self.pod, self.place if self.is_nominated else None, self.arrived)
+        return sort_key_of(self.pod, self.place if self.is_nominated else None, self.arrived)
 
 
 class FloodTerms(msgspec.Struct, kw_only=True):
@@ -120,8 +120,8 @@ class FloodTerms(msgspec.Struct, kw_only=True):
     """Of its pods that entered the order in the last call."""
 
 
-class PacingState(Value, frozen=True, kw_only=True):
-    """What `FloodPacing` remembers."""
+class RateLimitState(Value, frozen=True, kw_only=True):
+    """What `TenantRateLimiter` remembers."""
 
     crowds: tuple[tuple[str, FloodTerms], ...] = ()
     shared_until: float = 0.0
@@ -136,8 +136,8 @@ class QueueState(Value, frozen=True, kw_only=True):
     entries: tuple[QueueEntry, ...] = ()
     timers: tuple[tuple[float, str], ...] = ()
     failures: dict[str, BindFailures] = msgspec.field(default_factory=dict)
-    sets: tuple[tuple[Likeness, SetTerms], ...] = ()
+    sets: tuple[tuple[EquivalenceKey, SetTerms], ...] = ()
     change: ClusterEvent = ClusterEvent.NOTHING
     """What has happened since the sets were last looked at."""
     new_terms: ClusterEvent = ClusterEvent.NOTHING
-    pacing: PacingState = PacingState()
+    pacing: RateLimitState = RateLimitState()

@@ -14,11 +14,12 @@ from typing import TypeVar
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import doubling_pause
-from dra_scheduling.cycle.order import Turn
+from dra_scheduling.cycle.order import SortKey
 from dra_scheduling.cycle.pending.queue_state import NO_FAILURES, BindFailures, EntryState, QueueEntry, QueueState
-from dra_scheduling.cycle.pending.tenant_rate_limit import FloodPacing
+from dra_scheduling.cycle.pending.tenant_rate_limit import TenantRateLimiter
 from dra_scheduling.cycle.pending.waiting_sets import WaitingSets
 from dra_scheduling.devices.ledger import special_owner
 from dra_scheduling.jobs.owners.job_labels import OwnerTerms
@@ -64,6 +65,11 @@ class Depth(msgspec.Struct, frozen=True, kw_only=True):
 class SchedulingQueue:
     """The pending pods of one scheduler, by UID."""
 
+    admit_paced = OldAttribute("admit_limited")
+    count_turn = OldAttribute("count_attempt")
+    pace = OldAttribute("rate_limit")
+    pacing = OldAttribute("rate_limiter")
+
     __slots__ = (
         "_by_claim",
         "_by_node_claim",
@@ -75,7 +81,7 @@ class SchedulingQueue:
         "_ready",
         "_tickets",
         "_timers",
-        "pacing",
+        "rate_limiter",
         "sets",
         "touched_queues",
         "wake_watchers",
@@ -84,7 +90,7 @@ class SchedulingQueue:
     def __init__(self, state: QueueState = QueueState()) -> None:  # noqa: B008  it is frozen
         self._entries: dict[str, QueueEntry] = {}
         self._failures = dict(state.failures)
-        self._ready: list[tuple[Turn, int, str]] = []
+        self._ready: list[tuple[SortKey, int, str]] = []
         self._delayed: list[tuple[int, str]] = []
         self._timers: list[tuple[float, int, str]] = []
         self._by_wake: dict[ClusterEvent, dict[str, None]] = {}
@@ -95,7 +101,7 @@ class SchedulingQueue:
         self.touched_queues: set[str] = set()
         """The Queues of the entries that have changed state since `hand_over`. Its caller clears this."""
         self.wake_watchers: list[Callable[[ClusterEvent], None]] = []
-        self.pacing = FloodPacing(state.pacing)
+        self.rate_limiter = TenantRateLimiter(state.pacing)
         self._restore(state)
         self.sets = WaitingSets(state.sets, list(self._entries.values()))
         self.sets.change, self.sets.new_terms = state.change, state.new_terms
@@ -141,7 +147,7 @@ class SchedulingQueue:
         if entry is None:
             entry = self._entries[uid] = QueueEntry(pod=pod, arrived=now)
             self._counts[entry.state] += 1
-            self.pacing.count(entry.tenant, 1)
+            self.rate_limiter.count(entry.tenant, 1)
         else:
             before, entry.pod = entry.pod, pod
             if entry.state in _DUE and before.rank != pod.rank:
@@ -157,41 +163,41 @@ class SchedulingQueue:
     def assign(self, entry: QueueEntry, tenant: str, priority: int) -> None:
         """Set the tenant of a pod that is not paced, and the priority of its job."""
         if tenant != entry.tenant:
-            self.pacing.count(entry.tenant, -1)
-            self.pacing.count(tenant, 1)
+            self.rate_limiter.count(entry.tenant, -1)
+            self.rate_limiter.count(tenant, 1)
         entry.tenant, entry.priority = tenant, priority
 
-    def admit_paced(self, now: float) -> list[QueueEntry]:
+    def admit_limited(self, now: float) -> list[QueueEntry]:
         """Make the paced pods ready whose time has come, and return them."""
-        if self.pacing.is_idle:
+        if self.rate_limiter.is_idle:
             return []
         self._ring(now)
-        return [self._admit(entry) for entry in self.pacing.due_pods(now, are_others_ready=self.ready > 0)]
+        return [self._admit(entry) for entry in self.rate_limiter.due_pods(now, are_others_ready=self.ready > 0)]
 
-    def pace(self, entries: Iterable[QueueEntry]) -> None:
+    def rate_limit(self, entries: Iterable[QueueEntry]) -> None:
         """Take those of these pods out of the order that are ready, and whose tenant floods."""
         for entry in entries:
-            if entry.state is EntryState.READY and self._is_paced(entry) and entry.uid in self._entries:
+            if entry.state is EntryState.READY and self._is_limited(entry) and entry.uid in self._entries:
                 self._enter(entry.uid, entry, EntryState.PACED)
-                self.pacing.add(entry)
+                self.rate_limiter.add(entry)
 
-    def count_turn(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
+    def count_attempt(self, tenant: str, placed_kind: str | None, now: float) -> list[QueueEntry]:
         """Follow a turn of a crowded tenant, which placed a pod of that kind or none; return the pods made ready."""
-        pacing = self.pacing
-        flooded = pacing.floods(tenant)
-        is_dear = pacing.after_turn(tenant, placed_kind)
-        if pacing.floods(tenant) and not flooded:
-            self.pace([entry for entry in self._entries.values() if entry.tenant == tenant])
+        limiter = self.rate_limiter
+        flooded = limiter.floods(tenant)
+        is_dear = limiter.after_attempt(tenant, placed_kind)
+        if limiter.floods(tenant) and not flooded:
+            self.rate_limit([entry for entry in self._entries.values() if entry.tenant == tenant])
             self._ready = sorted(one for one in self._ready if self.is_current(one[1], one[2]))
             for entry in self._entries.values():
                 if entry.state in {EntryState.READY, EntryState.TAKEN}:
-                    pacing.note_other(entry, now)
-        elif flooded and not pacing.floods(tenant):
-            for entry in pacing.paced(tenant):
+                    limiter.note_other(entry, now)
+        elif flooded and not limiter.floods(tenant):
+            for entry in limiter.paced(tenant):
                 self._admit(entry)
-        elif placed_kind is not None and (first := pacing.first(tenant)) is not None:
+        elif placed_kind is not None and (first := limiter.first(tenant)) is not None:
             # There is room, and the order is to say who gets it.
-            return [self._admit(first)] if not is_dear or pacing.outranks_others(first, now) else []
+            return [self._admit(first)] if not is_dear or limiter.outranks_others(first, now) else []
         return []
 
     def suspend(self, pods: Iterable[Pod], now: float) -> None:
@@ -218,7 +224,7 @@ class SchedulingQueue:
             self._single_out(entry)
             self._leave(uid, entry)
             self._counts[entry.state] -= 1
-            self.pacing.count(entry.tenant, -1)
+            self.rate_limiter.count(entry.tenant, -1)
 
     def forget(self, uid: str) -> None:
         """Take a pod out for good: it is bound or gone."""
@@ -236,7 +242,7 @@ class SchedulingQueue:
         for watcher in self.wake_watchers:
             watcher(change)
         if change & FREES_ROOM:
-            self.pacing.hurry()
+            self.rate_limiter.hurry()
         if change & ClusterEvent.CLAIMS and (claim := [one for one in states if isinstance(one, Claim)]):
             change &= ~ClusterEvent.CLAIMS
             for uid in dict.fromkeys(uid for state in claim for uid in self._concerned_by(state)):
@@ -399,7 +405,7 @@ class SchedulingQueue:
             sets=self.sets.state,
             change=self.sets.change,
             new_terms=self.sets.new_terms,
-            pacing=self.pacing.state,
+            pacing=self.rate_limiter.state,
         )
 
     def next_time(self) -> float | None:
@@ -408,7 +414,7 @@ class SchedulingQueue:
             return 0.0
         while self._timers and not self.is_current(self._timers[0][1], self._timers[0][2]):
             heapq.heappop(self._timers)
-        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time(), self.pacing.next_time())
+        first = min(self._timers[0][0] if self._timers else inf, self.sets.next_time(), self.rate_limiter.next_time())
         return first if first < inf else None
 
     def _restore(self, state: QueueState) -> None:
@@ -424,9 +430,9 @@ class SchedulingQueue:
                 self._list(uid, entry)
                 self._note_delay(uid, entry)
         for entry in sorted(self._entries.values(), key=lambda one: one.ticket):
-            self.pacing.count(entry.tenant, 1)
+            self.rate_limiter.count(entry.tenant, 1)
             if entry.state is EntryState.PACED:
-                self.pacing.add(entry)
+                self.rate_limiter.add(entry)
         for when, uid in state.timers:
             heapq.heappush(self._timers, (when, self._entries[uid].ticket, uid))
 
@@ -486,7 +492,7 @@ class SchedulingQueue:
 
     def _note_delay(self, uid: str, entry: QueueEntry) -> None:
         is_in_queue = entry.job_turn is not None and entry.job_turn.queue
-        if entry.is_due and is_in_queue and not entry.node_claim and not self._is_paced(entry):
+        if entry.is_due and is_in_queue and not entry.node_claim and not self._is_limited(entry):
             self._delayed.append((entry.ticket, uid))
 
     def _make_ready(self, uid: str, entry: QueueEntry, now: float) -> None:
@@ -495,16 +501,16 @@ class SchedulingQueue:
             self._hold(uid, entry, failures.until)
         elif entry.state in _DUE:
             return
-        elif self._is_paced(entry):
+        elif self._is_limited(entry):
             self._enter(uid, entry, EntryState.PACED)
-            self.pacing.add(entry)
+            self.rate_limiter.add(entry)
         else:
-            self.pacing.note_other(entry, now)
+            self.rate_limiter.note_other(entry, now)
             self._admit(entry)
 
-    def _is_paced(self, entry: QueueEntry) -> bool:
+    def _is_limited(self, entry: QueueEntry) -> bool:
         """The first of a set stands for many, and a pod that a node was made for must not lose it."""
-        return self.pacing.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
+        return self.rate_limiter.floods(entry.tenant) and entry.seat is None and not entry.is_nominated
 
     def _admit(self, entry: QueueEntry) -> QueueEntry:
         self._enter(entry.uid, entry, EntryState.READY)
@@ -539,7 +545,7 @@ class SchedulingQueue:
         if entry.job_turn is not None:
             self.touched_queues.add(entry.job_turn.queue)
         if entry.state is EntryState.PACED:
-            self.pacing.remove(entry)
+            self.rate_limiter.remove(entry)
         elif entry.state is EntryState.WAITING:
             _take_out(self._by_wake, entry.wake, uid)
             for key in entry.claims:

@@ -11,12 +11,13 @@ from math import inf
 
 import msgspec
 
-from dra_scheduling.cycle.order import Turn
-from dra_scheduling.cycle.pending.queue_state import FloodTerms, PacingState, QueueEntry
+from dra_deprecated.old_members import OldAttribute
+from dra_scheduling.cycle.order import SortKey
+from dra_scheduling.cycle.pending.queue_state import FloodTerms, QueueEntry, RateLimitState
 
 CROWD, SMALL_CROWD = 500, 50
 """A tenant with fewer pending pods never floods; the second counts once its turns have filled a call of `decide`."""
-DEAR_TURNS = 16
+COSTLY_ATTEMPTS = 16
 """It floods once it has had so many more dear turns than others, and until it has made up for them."""
 KNOWN_KINDS = 64
 BATCH, SMALL_BATCH = 16, 2
@@ -31,22 +32,24 @@ class _Flood(msgspec.Struct):
 
     terms: FloodTerms
     paced: dict[str, QueueEntry] = {}
-    line: list[tuple[int, Turn, int, str]] = []
+    line: list[tuple[int, SortKey, int, str]] = []
 
 
-class FloodPacing:
+class TenantRateLimiter:
     """Counts the pending pods of each tenant. The tenant "" is never paced."""
 
-    def __init__(self, state: PacingState) -> None:
+    after_turn = OldAttribute("after_attempt")
+
+    def __init__(self, state: RateLimitState) -> None:
         self._pods: dict[str, int] = {}
         self._crowds = {tenant: _Flood(copy(terms)) for tenant, terms in state.crowds}
         self._shared_until, self._least_priority = state.shared_until, state.least_priority
         self._began, self._due = state.began, state.due
 
     @property
-    def state(self) -> PacingState:
+    def state(self) -> RateLimitState:
         """With the entries, the state from which another one can be made."""
-        return PacingState(
+        return RateLimitState(
             crowds=tuple((tenant, copy(one.terms)) for tenant, one in self._crowds.items()),
             shared_until=self._shared_until,
             least_priority=self._least_priority,
@@ -67,7 +70,7 @@ class FloodPacing:
             self._crowds.pop(tenant, None)
 
     def is_crowded(self, tenant: str) -> bool:
-        """Whether the turns of the tenant are to be passed to `after_turn`."""
+        """Whether the turns of the tenant are to be passed to `after_attempt`."""
         return tenant in self._crowds or (self._pods.get(tenant, 0) >= CROWD and bool(tenant))
 
     def note_overrun(self, tenant: str) -> None:
@@ -79,15 +82,15 @@ class FloodPacing:
         """Whether the ready pods of the tenant are paced."""
         return (crowd := self._crowds.get(tenant)) is not None and crowd.terms.floods
 
-    def after_turn(self, tenant: str, placed_kind: str | None) -> bool:
+    def after_attempt(self, tenant: str, placed_kind: str | None) -> bool:
         """Count a turn that placed a pod of that kind, or none; return whether it was dear."""
         terms = (self._crowds.get(tenant) or self._crowds.setdefault(tenant, _Flood(FloodTerms()))).terms
         is_dear = placed_kind not in terms.kinds
         if is_dear and placed_kind is not None:
             terms.kinds = (*terms.kinds[1 - KNOWN_KINDS :], placed_kind)
         is_crowd = self._pods.get(tenant, 0) >= SMALL_CROWD
-        terms.dear = min(terms.dear + 1, DEAR_TURNS) if is_dear and is_crowd else max(terms.dear - 1, 0)
-        terms.floods = terms.dear == DEAR_TURNS or (terms.floods and terms.dear > 0)
+        terms.dear = min(terms.dear + 1, COSTLY_ATTEMPTS) if is_dear and is_crowd else max(terms.dear - 1, 0)
+        terms.floods = terms.dear == COSTLY_ATTEMPTS or (terms.floods and terms.dear > 0)
         return is_dear
 
     def outranks_others(self, entry: QueueEntry, now: float) -> bool:

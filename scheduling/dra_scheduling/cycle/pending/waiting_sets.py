@@ -4,10 +4,11 @@ import heapq
 from collections.abc import Iterator, Sequence
 from math import inf
 
+from dra_deprecated.old_members import OldAttribute
 from dra_scheduling.basics.mappings import move_member
 from dra_scheduling.basics.reasons import ClusterEvent
-from dra_scheduling.cycle.order import JobTurn
-from dra_scheduling.cycle.pending.queue_state import Likeness, QueueEntry, SetSeat, SetTerms
+from dra_scheduling.cycle.order import JobSortKey
+from dra_scheduling.cycle.pending.queue_state import EquivalenceKey, QueueEntry, SetSeat, SetTerms
 from dra_scheduling.jobs.members.membership import member_rank
 
 MOST_SETS = 256
@@ -22,10 +23,10 @@ class WaitingSet:
 
     __slots__ = ("_line", "jobs", "likeness", "terms")
 
-    def __init__(self, likeness: Likeness, terms: SetTerms) -> None:
+    def __init__(self, likeness: EquivalenceKey, terms: SetTerms) -> None:
         self.likeness, self.terms = likeness, terms
         self.jobs: dict[str, list[QueueEntry]] = {}
-        self._line: list[tuple[JobTurn, str]] = []
+        self._line: list[tuple[JobSortKey, str]] = []
 
     @property
     def first(self) -> list[QueueEntry]:
@@ -41,7 +42,7 @@ class WaitingSet:
         if len(self._line) > SPARE_PLACES + 2 * len(self.jobs):
             self._line = sorted({one for one in self._line if self._is_current(*one)})
 
-    def _is_current(self, turn: JobTurn, uid: str) -> bool:
+    def _is_current(self, turn: JobSortKey, uid: str) -> bool:
         entries = self.jobs.get(uid)
         return entries is not None and entries[0].seat is not None and entries[0].seat.turn == turn
 
@@ -49,9 +50,11 @@ class WaitingSet:
 class WaitingSets:
     """The sets of one queue of pods. `change` is what has happened since they were last looked at."""
 
-    def __init__(self, terms: Sequence[tuple[Likeness, SetTerms]], entries: Sequence[QueueEntry]) -> None:
+    is_stirred = OldAttribute("is_dirty")
+
+    def __init__(self, terms: Sequence[tuple[EquivalenceKey, SetTerms]], entries: Sequence[QueueEntry]) -> None:
         self._sets = {likeness: WaitingSet(likeness, one.copy()) for likeness, one in terms}
-        self._by_owner: dict[tuple[str, str, str], set[tuple[Likeness, str]]] = {}
+        self._by_owner: dict[tuple[str, str, str], set[tuple[EquivalenceKey, str]]] = {}
         self.change = ClusterEvent.NOTHING
         self.new_terms = ClusterEvent.NOTHING
         """The part of `change` that is rare, and may change why a job waits."""
@@ -69,13 +72,13 @@ class WaitingSets:
         return iter(self._sets.values())
 
     @property
-    def state(self) -> tuple[tuple[Likeness, SetTerms], ...]:
+    def state(self) -> tuple[tuple[EquivalenceKey, SetTerms], ...]:
         """With the seats of the entries, the state from which they can be made again."""
         return tuple((one.likeness, one.terms.copy()) for one in self)
 
     def next_time(self) -> float:
         """Return when the sets are to be looked at; infinite if there are none."""
-        return 0.0 if self.is_stirred else min([one.terms.due for one in self._sets.values()], default=inf)
+        return 0.0 if self.is_dirty else min([one.terms.due for one in self._sets.values()], default=inf)
 
     def note(self, change: ClusterEvent, *, is_of_object: bool = False) -> None:
         """Take note of a change. The end of a hold may pass for that of a node, but leaves the nodes as they are."""
@@ -90,7 +93,7 @@ class WaitingSets:
         return found
 
     @property
-    def is_stirred(self) -> bool:
+    def is_dirty(self) -> bool:
         """Whether a change may have helped a job."""
         return bool(self.change and self._sets)
 
@@ -103,7 +106,7 @@ class WaitingSets:
         found = self._by_owner.get(owner)
         return [self._sets[likeness].jobs[uid][0] for likeness, uid in sorted(found)] if found else []
 
-    def has_room_for(self, likeness: Likeness) -> bool:
+    def has_room_for(self, likeness: EquivalenceKey) -> bool:
         """Whether such a job can join."""
         return likeness in self._sets or len(self._sets) < MOST_SETS
 

@@ -26,7 +26,7 @@ from dra_scheduling.cycle.events import (
     WriteResult,
 )
 from dra_scheduling.cycle.scheduler_state import SchedulerSettings, SchedulerState
-from dra_scheduling.cycle.search_results import SearchFinding
+from dra_scheduling.cycle.search_results import BackgroundResult
 from dra_scheduling.disruption import Create, Step
 from dra_scheduling.model.base import LAST_APPLIED_ANNOTATION
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
@@ -237,7 +237,7 @@ READERS: Mapping[str, Callable[[Json], Event]] = {
     "LeadershipChanged": lambda found: LeadershipChanged(is_leading=bool(found["isLeading"])),
     "DecideDuration": lambda found: DecideDuration(float(found["seconds"])),
     "SearchEnded": lambda found: SearchEnded(
-        found["number"], found["finding"] and read_as(SearchFinding, found["finding"])
+        found["number"], found["finding"] and read_as(BackgroundResult, found["finding"])
     ),
 }
 

@@ -68,13 +68,13 @@ def forecast(
     if not is_timed and all(run_time_of(cluster.jobs, one.pods[0]).end(now) is None for one in line):
         return Forecast()
     # Answers that were found here would save the loop steps, and a replay of its recording would then differ.
-    kept = cluster.pod_classes, cluster.node_kinds
+    kept = cluster.pod_classes, cluster.node_signatures
     cluster.forget_answers()
     try:
         with cluster.reservations.waived(), cluster.statement() as trial:
             return _Play(cluster, trial, now, inf if reserve_after < 0 else reserve_after, steps).run(line, ends)
     finally:
-        cluster.pod_classes, cluster.node_kinds = kept
+        cluster.pod_classes, cluster.node_signatures = kept
 
 
 def _end(cluster: Cluster, pod: Pod, now: float) -> float:

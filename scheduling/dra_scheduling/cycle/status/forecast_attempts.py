@@ -10,7 +10,7 @@ from dra_scheduling.cluster.pod_refusals import usable_claims
 from dra_scheduling.cycle.allocate import other_members
 from dra_scheduling.cycle.holds.lent_holds import places_for
 from dra_scheduling.cycle.holds.overdue_jobs import reserving_line
-from dra_scheduling.cycle.order import Fullness, JobPositions, JobTurn
+from dra_scheduling.cycle.order import Fullness, JobPositions, JobSortKey
 from dra_scheduling.cycle.status.waiting_jobs import WaitingJob, line_of
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.jobs.job import Job
@@ -51,13 +51,13 @@ class LineTurns:
 
     def by_queue(self, line: Collection[WaitingJob], steps: int) -> dict[str, list[PlayedTurn]]:
         """Return the turns of each queue. If the steps do not suffice, those of the front of every queue."""
-        positions, found = JobPositions(self._cluster), list[tuple[JobTurn, PlayedTurn]]()
+        positions, found = JobPositions(self._cluster), list[tuple[JobSortKey, PlayedTurn]]()
         for job, pods, is_first in self._batches(sorted(line, key=lambda one: one.position)):
             if self.steps > steps:
                 self.is_cut = True
                 break
             if (turn := self.turn(job, pods)) is not None:
-                place = positions.turn(pods[0], 0.0)
+                place = positions.sort_key(pods[0], 0.0)
                 found.append((place if is_first else place._replace(fullness=Fullness.ABOVE_MINIMUM), turn))
         queues: dict[str, list[PlayedTurn]] = {}
         for _, turn in sorted(found, key=lambda one: one[0][1:]):

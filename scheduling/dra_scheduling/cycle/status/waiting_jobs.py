@@ -3,7 +3,7 @@
 from typing import NamedTuple
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobTurn
+from dra_scheduling.cycle.order import NO_QUEUE, JobPositions, JobSortKey
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import is_stand_in
 from dra_scheduling.model.pods import Pod
@@ -27,7 +27,7 @@ def waiting_line(cluster: Cluster) -> dict[JobKey, WaitingJob]:
     positions, lengths = JobPositions(cluster), dict[str, int]()
     pending = (pod for pod in cluster.placements.pods.values() if cluster.is_pending(pod) and not is_stand_in(pod))
     found: dict[JobKey, WaitingJob] = {}
-    for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.turn(pod, 0.0))):
+    for pod in sorted(pending, key=lambda pod: _within_its_queue(positions.sort_key(pod, 0.0))):
         job = cluster.jobs.job_of(pod)
         if job.key not in found:
             queue = line_of(cluster, job)
@@ -42,6 +42,6 @@ def line_of(cluster: Cluster, job: Job) -> str:
     return job.queue if cluster.queues else NO_QUEUE
 
 
-def _within_its_queue(turn: JobTurn) -> tuple[object, ...]:
+def _within_its_queue(turn: JobSortKey) -> tuple[object, ...]:
     # Pods for which a node was made have no queue in their turn, and so come first.
     return (turn.queue != NO_QUEUE, *turn[1:])

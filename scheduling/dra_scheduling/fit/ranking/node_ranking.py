@@ -246,7 +246,7 @@ class Ranking:
             tried = self._tried
             # What was not tried answers alike afterwards, so that a first look in a trial is not in vain.
             self._journal.note(
-                former if tried is Everything.EVERYTHING else lambda: self._put_off(tried, start),
+                former if tried is Everything.EVERYTHING else lambda: self._defer(tried, start),
             )
         self._record(sorted(nodes), evaluate)
         self._build_heap()
@@ -280,7 +280,7 @@ class Ranking:
 
         return put_back
 
-    def _put_off(self, tried: Iterable[str], start: LogMark) -> None:
+    def _defer(self, tried: Iterable[str], start: LogMark) -> None:
         """Look at these again at the next refresh, and at what has changed since."""
         for node in tried:
             self._drop(node)

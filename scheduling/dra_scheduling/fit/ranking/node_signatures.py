@@ -14,7 +14,7 @@ from dra_scheduling.basics.bit_planes import BitPlanes
 from dra_scheduling.devices.device_states import DeviceState, DeviceStates
 from dra_scheduling.devices.selections import DeviceCriteria
 from dra_scheduling.fit.node_host import ClaimDevices
-from dra_scheduling.fit.ranking.signature_verdicts import KindAnswers, KindFindings, KindMask
+from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupVerdicts
 from dra_scheduling.fit.scoring.device_waste import BySource, DeviceWaste, PodMix
 from dra_scheduling.state.change_log import ChangeLog, Everything
 from dra_scheduling.state.hold_book import HoldBook
@@ -25,7 +25,7 @@ MOST_READ = 16
 """Labels and attributes that may tell kinds apart. Each new one sorts all nodes anew, and users choose them."""
 
 
-class NodeKind:
+class SignatureGroup:
     """Nodes in one state, by name. `stamp` is new whenever the kind has to be ranked anew, and 0 once it is gone."""
 
     __slots__ = ("devices", "key", "names", "offered", "slot", "stamp", "supply")
@@ -46,7 +46,7 @@ class NodeKind:
         return self.devices if query.lone is None or self.devices is None else self.devices.seen_by(query.lone)
 
 
-class NodeKinds:
+class SignatureIndex:
     """Follows the change log, outside of statements. It costs nothing before the first `update`."""
 
     def __init__(
@@ -61,29 +61,29 @@ class NodeKinds:
         self._changes, self._holds = changes, holds
         self._mix: PodMix = ()
         self._is_by_node = False
-        self.by_slot: list[NodeKind] = []
-        self.present: KindMask = 0
-        self.special: KindMask = 0
+        self.by_slot: list[SignatureGroup] = []
+        self.present: GroupMask = 0
+        self.special: GroupMask = 0
         """Single nodes that all rules have to judge: held ones, migrating ones, and those with unusual devices."""
-        self.guarded: KindMask = 0
-        self.by_offered: dict[frozenset[str], KindMask] = {}
+        self.guarded: GroupMask = 0
+        self.by_offered: dict[frozenset[str], GroupMask] = {}
         self.sizes = BitPlanes()
         """The number of nodes of each kind."""
         self._stamp = 0
-        self._answers = WeakKeyDictionary[ClaimQuery, KindAnswers]()
+        self._answers = WeakKeyDictionary[ClaimQuery, GroupAnswers]()
         self._states = DeviceStates(devices.pools, devices.ledger)
         self._labels: tuple[str, ...] = ()
         self._cursor = -1
-        self._by_key: dict[Hashable, NodeKind] = {}
-        self._of_node: dict[str, NodeKind] = {}
+        self._by_key: dict[Hashable, SignatureGroup] = {}
+        self._of_node: dict[str, SignatureGroup] = {}
         self._vacant: list[int] = []
         self._stamps = BitPlanes()
         self._free: dict[str, BitPlanes] = {}
 
     @cached_property
-    def apart(self) -> "NodeKinds":
+    def apart(self) -> "SignatureIndex":
         """Another index, in which each node is a kind of its own. Room and devices are still judged by masks."""
-        found = NodeKinds(self.nodes, self.devices, self._changes, self._holds, self.waste)
+        found = SignatureIndex(self.nodes, self.devices, self._changes, self._holds, self.waste)
         found._is_by_node = True
         return found
 
@@ -150,18 +150,18 @@ class NodeKinds:
                 planes.put(kind.slot, max(kind.first(self.nodes).free.get(resource, 0), 0))
         return planes
 
-    def refresh(self, findings: KindFindings) -> None:
+    def refresh(self, findings: GroupVerdicts) -> None:
         """Drop the findings about kinds that are gone or have a new stamp."""
         valid = findings.asked & self.present
         if findings.stamp != self._stamp:
             valid ^= self._stamps.at_least(findings.stamp + 1, valid)
         findings.keep_only(valid, self._stamp)
 
-    def answers_to(self, query: ClaimQuery) -> KindAnswers:
+    def answers_to(self, query: ClaimQuery) -> GroupAnswers:
         """Return what kinds are known to answer to claims. Classes that differ in anything else share it."""
         found = self._answers.get(query)
         if found is None:
-            found = self._answers[query] = KindAnswers()
+            found = self._answers[query] = GroupAnswers()
         self.refresh(found)
         return found
 
@@ -190,9 +190,9 @@ class NodeKinds:
         guards = state.is_guarded and (node.spec.taints, node.spec.unschedulable, node.is_being_set_up)
         return state.signature, devices, guards, *map(node.metadata.labels.get, self._labels)
 
-    def _new_kind(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> NodeKind:
+    def _new_kind(self, key: Hashable, state: NodeState, devices: DeviceState | None) -> SignatureGroup:
         slot = self._vacant.pop() if self._vacant else len(self.by_slot)
-        kind = self._by_key[key] = NodeKind(key, slot, state.offered, devices)
+        kind = self._by_key[key] = SignatureGroup(key, slot, state.offered, devices)
         self.by_slot[slot : slot + 1] = (kind,)
         bit = 1 << slot
         self.present |= bit
@@ -205,7 +205,7 @@ class NodeKinds:
             planes.put(slot, max(state.free.get(resource, 0), 0))
         return kind
 
-    def _leave(self, kind: NodeKind, name: str) -> None:
+    def _leave(self, kind: SignatureGroup, name: str) -> None:
         del kind.names[bisect_left(kind.names, name)]
         if kind.names:
             self.sizes.put(kind.slot, len(kind.names))
@@ -221,7 +221,7 @@ class NodeKinds:
         self._vacant.append(kind.slot)
         kind.stamp = 0
 
-    def _restamp(self, kind: NodeKind) -> None:
+    def _restamp(self, kind: SignatureGroup) -> None:
         kind.stamp = self._stamp = self._stamp + 1
         self._stamps.put(kind.slot, kind.stamp)
         kind.supply = ()

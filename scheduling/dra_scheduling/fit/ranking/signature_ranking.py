@@ -19,8 +19,8 @@ from dra_scheduling.fit.evaluate import Evaluator
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.fit.pod_needs import ExtendedNeed
 from dra_scheduling.fit.ranking.node_ranking import SPARE_ENTRIES, Fit, Refused, Summary
-from dra_scheduling.fit.ranking.node_signatures import NodeKind, NodeKinds
-from dra_scheduling.fit.ranking.signature_verdicts import KindAnswers, KindMask, KindScores, RankedKind
+from dra_scheduling.fit.ranking.node_signatures import SignatureGroup, SignatureIndex
+from dra_scheduling.fit.ranking.signature_verdicts import GroupAnswers, GroupMask, GroupScores, RankedGroup
 from dra_scheduling.fit.rules import first_refusal
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score
@@ -33,7 +33,9 @@ class _UndecidedError(Exception):
     """Kinds cannot tell for this class."""
 
 
-def judge_by_kinds(kinds: NodeKinds, pod_class: PodClass, budget: SearchBudget) -> tuple[str | Summary, int] | None:
+def judge_by_signature(
+    kinds: SignatureIndex, pod_class: PodClass, budget: SearchBudget
+) -> tuple[str | Summary, int] | None:
     """Return the best node or why there is none, and the search steps; None if the class's `Ranking` has to say it."""
     local = pod_class.local or pod_class
     scores = local.by_kinds
@@ -43,19 +45,19 @@ def judge_by_kinds(kinds: NodeKinds, pod_class: PodClass, budget: SearchBudget) 
     if not kinds.get_ready():
         return None
     try:
-        ranking = KindRanking(kinds, local, scores, budget)
+        ranking = SignatureRanking(kinds, local, scores, budget)
         return ranking.best() or ranking.summary(), ranking.steps
     except _UndecidedError:
         local.by_kinds = None
         return None
 
 
-class KindRanking:
+class SignatureRanking:
     """Judges the kinds for one pod. The rules word every refusal and give every score."""
 
     __slots__ = ("_budget", "_class", "_evaluator", "_kinds", "_needs", "_scores", "_special", "_steps")
 
-    def __init__(self, kinds: NodeKinds, pod_class: PodClass, scores: KindScores, budget: SearchBudget) -> None:
+    def __init__(self, kinds: SignatureIndex, pod_class: PodClass, scores: GroupScores, budget: SearchBudget) -> None:
         self._kinds, self._class, self._scores, self._steps = kinds, pod_class, scores, 0
         self._budget = SearchBudget(steps=budget.steps, each=min(budget.each, EASY_STEPS), is_late=budget.is_late)
         self._evaluator = Evaluator(pod_class, kinds.nodes, kinds.devices, self._budget)
@@ -111,7 +113,7 @@ class KindRanking:
         counted = [(refusal, kinds.sizes.total(mask)) for refusal, mask in said]
         return Summary(fold((), counted), len(kinds.nodes), wake, is_unknown=False)
 
-    def _needs_by_offer(self) -> list[tuple[ExtendedNeed | Refusal, KindMask]]:
+    def _needs_by_offer(self) -> list[tuple[ExtendedNeed | Refusal, GroupMask]]:
         """Return what the pod needs of which kinds: some may serve its extended resources themselves."""
         kinds, needs = self._kinds, self._class.needs
         kinds.update()
@@ -119,7 +121,7 @@ class KindRanking:
             return [(needs.requested, kinds.present)]
         return [(needs.on(offered, kinds.devices.classes), among) for offered, among in kinds.by_offered.items()]
 
-    def _evaluate(self, among: KindMask) -> None:
+    def _evaluate(self, among: GroupMask) -> None:
         """Put all rules to these kinds."""
         scored = self._scores.scored
         scored.asked |= among
@@ -135,7 +137,7 @@ class KindRanking:
                 raise _UndecidedError
         self._push(ranked)
 
-    def _passing(self, among: KindMask) -> KindMask:
+    def _passing(self, among: GroupMask) -> GroupMask:
         """Return the kinds that no filter refuses."""
         kinds, pod_class, filtered = self._kinds, self._class, self._scores.filtered
         doubtful = among if pod_class.plain_checks else among & kinds.guarded
@@ -150,11 +152,11 @@ class KindRanking:
         filtered.asked |= doubtful
         return among & ~filtered.refused
 
-    def _answers(self, query: ClaimQuery, among: KindMask) -> KindAnswers:
+    def _answers(self, query: ClaimQuery, among: GroupMask) -> GroupAnswers:
         """Return what kinds say to the claims, these included."""
         kinds = self._kinds
         answers = kinds.answers_to(query)
-        refusing: dict[int, tuple[Refusal, KindMask]] = {}
+        refusing: dict[int, tuple[Refusal, GroupMask]] = {}
         for slot in members(among & ~answers.asked):
             kind = kinds.by_slot[slot]
             answer = answers.by_sight.get(kind.seen_by(query)) or self._search(query, answers, kind)
@@ -166,7 +168,7 @@ class KindRanking:
         answers.asked |= among
         return answers
 
-    def _search(self, query: ClaimQuery, answers: KindAnswers, kind: NodeKind) -> Chosen | Impossible:
+    def _search(self, query: ClaimQuery, answers: GroupAnswers, kind: SignatureGroup) -> Chosen | Impossible:
         place, devices, budget = (
             kind.first(self._kinds.nodes).place,
             self._kinds.devices,
@@ -181,7 +183,7 @@ class KindRanking:
         answers.by_sight[kind.seen_by(query)] = found
         return found
 
-    def _score(self, need: ExtendedNeed, among: KindMask) -> None:
+    def _score(self, need: ExtendedNeed, among: GroupMask) -> None:
         """Score those of the kinds that have the devices; all of them have room and pass the filters."""
         kinds, waste, query, ranked = self._kinds, self._kinds.waste, need.query, []
         answers = None if query is None else self._answers(query, among)
@@ -198,13 +200,13 @@ class KindRanking:
             ranked.append((kind, self._evaluator.score(state, need.node, chosen, wasted, joined)))
         self._push(ranked)
 
-    def _takings(self, query: ClaimQuery, answers: KindAnswers, kind: NodeKind) -> tuple[Chosen, BySource]:
+    def _takings(self, query: ClaimQuery, answers: GroupAnswers, kind: SignatureGroup) -> tuple[Chosen, BySource]:
         sight = kind.seen_by(query)
         chosen = cast("Chosen", answers.by_sight.get(sight) or self._search(query, answers, kind))
         found = answers.takings[sight] = chosen, self._kinds.waste.takings(kind.first(self._kinds.nodes), query, chosen)
         return found
 
-    def _push(self, ranked: list[tuple[NodeKind, Score]]) -> None:
+    def _push(self, ranked: list[tuple[SignatureGroup, Score]]) -> None:
         if not ranked:
             return
         order, heaps = self._class.profile.order(), self._scores.heaps
@@ -226,7 +228,7 @@ class KindRanking:
             order.noted(top[-1])
         return min((order.key(top[-1]), top[1]) for top in tops)[1]
 
-    def _valid_top(self, heap: list[RankedKind]) -> RankedKind | None:
+    def _valid_top(self, heap: list[RankedGroup]) -> RankedGroup | None:
         while heap:
             key, name, slot, stamp, score = heap[0]
             kind = self._kinds.by_slot[slot]
@@ -238,7 +240,7 @@ class KindRanking:
                 return heap[0]
         return None
 
-    def _shortages(self, name: str, wanted: int, short: KindMask) -> Iterator[tuple[Refusal, KindMask]]:
+    def _shortages(self, name: str, wanted: int, short: GroupMask) -> Iterator[tuple[Refusal, GroupMask]]:
         """Yield the refusal of the nearest miss for all these kinds, and of one that would be large enough if empty."""
         kinds = self._kinds
         nearest = kinds.by_slot[kinds.free(name).largest(short)].first(kinds.nodes)

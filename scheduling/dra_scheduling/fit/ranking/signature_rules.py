@@ -15,12 +15,12 @@ from dra_scheduling.fit.plugins.node_resources_fit import NodeResourcesFit
 from dra_scheduling.fit.plugins.node_unschedulable import NodeInitialized, NodeUnschedulable
 from dra_scheduling.fit.plugins.reservation import Reservation
 from dra_scheduling.fit.plugins.taint_toleration import TaintToleration
-from dra_scheduling.fit.ranking.signature_verdicts import KindScores
+from dra_scheduling.fit.ranking.signature_verdicts import GroupScores
 from dra_scheduling.fit.rule import Rule
 from dra_scheduling.fit.rules import RULES, Rulebook
 from dra_scheduling.model.pods import Pod
 
-BY_KIND = frozenset(
+BY_SIGNATURE = frozenset(
     {
         NodeInitialized,
         NodeUnschedulable,
@@ -35,16 +35,16 @@ BY_KIND = frozenset(
         Reservation,
         DevicePluginMigration,
         NodeAllocatableResources,
-        # Pods that it scores for are ranked by `NodeKinds.apart`.
+        # Pods that it scores for are ranked by `SignatureIndex.apart`.
         ImageLocality,
     }
 )
 
 
-def kind_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> KindScores | None:
+def group_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> GroupScores | None:
     """Return empty findings for a class to which these rules apply; None if kinds cannot judge it."""
     rules = set(map(type, applying))
-    if rulebook.rules != RULES or not rules <= BY_KIND:
+    if rulebook.rules != RULES or not rules <= BY_SIGNATURE:
         return None
     affinity = pod.spec.affinity.node_affinity
     required = affinity.required_during_scheduling_ignored_during_execution
@@ -53,4 +53,4 @@ def kind_scores(pod: Pod, rulebook: Rulebook, applying: Iterable[Rule[Any]]) -> 
     labels = frozenset((*pod.spec.node_selector, *(one.key for term in terms for one in term.match_expressions)))
     if HOSTNAME_LABEL in labels or any(term.match_fields for term in terms):
         return None
-    return KindScores(labels, is_by_node=ImageLocality in rules)
+    return GroupScores(labels, is_by_node=ImageLocality in rules)

@@ -8,37 +8,37 @@ from dra_scheduling.basics.reasons import Refusal
 from dra_scheduling.fit.scoring.device_waste import BySource
 from dra_scheduling.fit.scoring.profiles import Score
 
-KindMask = int
+GroupMask = int
 """A set of kinds of nodes, a bit for each."""
-RankedKind = tuple[Score, str, int, int, Score]
+RankedGroup = tuple[Score, str, int, int, Score]
 """What orders a kind, its first node, its slot, its stamp, its score. The garbage collector skips such plain tuples."""
 
 
-class KindFindings:
+class GroupVerdicts:
     """The kinds that were `asked` one question up to `stamp`, and their refusals."""
 
     __slots__ = ("asked", "refusals", "refused", "stamp")
 
     def __init__(self) -> None:
         self.stamp = 0
-        self.asked: KindMask = 0
-        self.refused: KindMask = 0
-        self.refusals: dict[Refusal, KindMask] = {}
+        self.asked: GroupMask = 0
+        self.refused: GroupMask = 0
+        self.refusals: dict[Refusal, GroupMask] = {}
 
-    def keep_only(self, valid: KindMask, stamp: int) -> None:
+    def keep_only(self, valid: GroupMask, stamp: int) -> None:
         """Forget what all other kinds have said."""
         self.asked, self.stamp = valid, stamp
         if self.refused & ~valid:
             self.refused &= valid
             self.refusals = {refusal: left for refusal, mask in self.refusals.items() if (left := mask & valid)}
 
-    def refuse(self, refusal: Refusal, kinds: KindMask) -> None:
+    def refuse(self, refusal: Refusal, kinds: GroupMask) -> None:
         """Take note that these kinds gave this refusal."""
         self.refused |= kinds
         self.refusals[refusal] = self.refusals.get(refusal, 0) | kinds
 
 
-class KindAnswers(KindFindings):
+class GroupAnswers(GroupVerdicts):
     """Whether kinds have devices for some claims. `by_sight` has the answers by what a search would see."""
 
     __slots__ = ("by_sight", "takings")
@@ -50,7 +50,7 @@ class KindAnswers(KindFindings):
         """By sight, the devices that were found, and what `DeviceWaste` makes of them."""
 
 
-class KindScores:
+class GroupScores:
     """The findings of one class: of its filters, and of its scores. Its rules read the `labels` of nodes."""
 
     __slots__ = ("filtered", "heaps", "is_ahead", "is_by_node", "kept", "labels", "scored", "told_apart")
@@ -63,8 +63,8 @@ class KindScores:
         """The claims with which kinds differ in all that the class reads."""
         self.is_ahead = False
         """Whether kinds have judged the class since its `Ranking` was last read as it stood."""
-        self.filtered, self.scored = KindFindings(), KindFindings()
-        self.heaps: dict[Score, list[RankedKind]] = {}
+        self.filtered, self.scored = GroupVerdicts(), GroupVerdicts()
+        self.heaps: dict[Score, list[RankedGroup]] = {}
         """By the terms that get normalized, as `OrderedNodes.groups`. Outdated entries go once they are on top."""
         self.kept = 0
         """How many entries were left when the heaps were last cleared of outdated ones."""
