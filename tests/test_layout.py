@@ -112,6 +112,12 @@ def test_no_folder_has_more_than_25_modules_side_by_side() -> None:
     assert {folder: size for folder, size in sizes.items() if size > 25} == {}
 
 
+def test_no_folder_has_more_than_25_test_files_side_by_side() -> None:
+    sizes = Counter(path.parent for path in project_files(ROOT / "tests", "test_*.py"))
+
+    assert {folder: size for folder, size in sizes.items() if size > 25} == {}
+
+
 def test_no_package_registry_is_named() -> None:
     assert list(places_of(REGISTRY)) == []
 

@@ -24,7 +24,7 @@ def commands(page: str) -> Iterator[list[str]]:
 def needs_only_the_checkout(words: list[str]) -> bool:
     paths = [word for word in words[1:] if word == "-" or "/" in word or word.endswith((".yaml", ".json", ".jsonl"))]
     has_files = bool(paths) and all((ROOT / path).exists() for path in paths)
-    # `dra ui` does not end; tests/ui starts it.
+    # `dra ui` does not end; tests/cli/ui starts it.
     return words[0] != "ui" and (has_files or "--example" in words or words[0] == "install")
 
 

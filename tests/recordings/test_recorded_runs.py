@@ -1,7 +1,7 @@
 """Runs of the operator at a real control plane, recorded with `DRA_RECORD`, decide today what they decided then.
 
-`demo` is `make demo`, `reclaim` is of `tests/cluster/test_victims_of_controllers.py`, and the others are the runs with
-faults of `tests/cluster/test_recorded_runs.py`. After a change of decisions that is meant,
+`demo` is `make demo`, `reclaim` is of `tests/cluster/jobs/test_victims_of_controllers.py`, and the others are the runs
+with faults of `tests/cluster/test_recorded_runs.py`. After a change of decisions that is meant,
 `python -m tests.recordings.update` writes today's decisions into the recordings; read its changes before you commit.
 """
 

@@ -178,7 +178,7 @@ proofs:
     test_an_error_on_one_node_does_not_stop_the_others: KW13
     test_a_changed_type_reaches_the_slices_that_are_there: KW14 EE02
     test_each_driver_of_a_machine_has_a_pool_of_its_own: EE09
-  ../cluster/test_kwok.py:
+  ../cluster/nodes/test_kwok.py:
     test_a_node_claim_becomes_a_ready_node_with_complete_pools: EE07
   instancetypes/test_published_slices.py:
     test_a_pool_is_split_where_a_slice_would_be_too_large: EE04
@@ -775,7 +775,7 @@ proofs:
     test_a_failing_selector_means_that_the_device_does_not_match_and_is_shown: P10
     test_thirty_two_devices_a_claim_are_the_limit: K035
     test_a_search_out_of_budget_is_no_answer: K225
-  allocation/test_claim_requests.py:
+  allocation/claims/test_requests.py:
     test_selectors_of_the_class_come_before_those_of_the_request: RQ10
     test_counts_default_as_the_server_defaults_them: RQ01
     test_a_rule_without_requests_binds_all_of_them: RQ13 CO06
@@ -783,7 +783,7 @@ proofs:
     test_a_claim_that_fits_nowhere_is_refused_by_name: X13
   cluster/test_features.py:
     test_it_does_not_matter_whether_the_claim_or_its_slice_is_seen_first: DA02 DA29
-  allocation/test_pod_claims.py:
+  allocation/claims/test_pod_claims.py:
     test_a_pod_without_claims_waits_for_nothing: UP1
     test_a_claim_named_by_the_pod_is_to_be_allocated: SI1 UP2
     test_a_template_claim_that_nobody_has_made_yet_is_waited_for: X24 SI4
@@ -794,7 +794,7 @@ proofs:
   devices/test_pool_index.py:
     test_a_selector_by_node_name_is_honoured: X09
     test_only_the_newest_generation_of_the_cluster_counts: PO43
-  allocation/test_search.py:
+  allocation/solver/test_backtracking.py:
     test_constraints_are_as_before_when_nothing_was_found: CO13 CO14 CO30 CO31
   devices/test_indexed_slice.py:
     test_a_device_and_its_counters_are_as_they_were_written: TY01 TY02 TY04 TY12-TY15 TY17 TY20 TY21

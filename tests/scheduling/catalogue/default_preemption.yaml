@@ -35,20 +35,20 @@ cases:
   shownBy:
   - "scheduling/victims/preemption.yaml::a terminating pod is used before a new victim"
   - "scheduling/victims/preemption.yaml::preemptionPolicy Never"
-  - "scheduling/victims/test_promise_lifecycle.py::test_a_pod_whose_promised_node_refuses_it_for_good_looks_for_other_victims"
+  - "scheduling/cycle/evictions/test_promise_lifecycle.py::test_a_pod_whose_promised_node_refuses_it_for_good_looks_for_other_victims"
 - line: 281
   shownBy:
   - "scheduling/victims/preemption.yaml::preemptionPolicy Never"
   - "scheduling/victims/preemption.yaml::the node whose most important victim is least important"
 - line: 282
   shownBy:
-  - "scheduling/victims/test_promise_lifecycle.py::test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backoff_is_over"
+  - "scheduling/cycle/evictions/test_promise_lifecycle.py::test_a_refused_eviction_ends_the_promises_of_the_whole_gang_until_the_backoff_is_over"
   - "scheduling/victims/preemption.yaml::a terminating pod is used before a new victim"
 - line: 283
   decidedOtherwise: A pod that is being bound is a victim only once it is bound. A nomination is withdrawn in memory.
   shownBy:
-  - "scheduling/victims/test_promise_lifecycle.py::test_a_pod_that_is_being_bound_is_a_victim_only_afterwards"
-  - "scheduling/victims/test_promise_lifecycle.py::test_a_higher_priority_takes_over_a_nomination_and_its_victim"
+  - "scheduling/cycle/evictions/test_promise_lifecycle.py::test_a_pod_that_is_being_bound_is_a_victim_only_afterwards"
+  - "scheduling/cycle/evictions/test_promise_lifecycle.py::test_a_higher_priority_takes_over_a_nomination_and_its_victim"
 - line: 284
   shownBy: "scheduling/victims/preemption.yaml::a budget comes before priority"
 - line: 285

@@ -96,7 +96,7 @@ cases:
   - "scheduling/provisioning/affinity.yaml::a term sees only the namespaces that it names"
 - line: 311
   shownBy:
-  - "scheduling/provisioning/test_topology_in_plans.py::test_listed_default_constraints_are_planned_for_and_system_defaults_are_not"
+  - "scheduling/provisioning/topology/test_topology_in_plans.py::test_listed_default_constraints_are_planned_for_and_system_defaults_are_not"
 - line: 312
   shownBy:
   - "scheduling/provisioning/spread.yaml::a zonal volume chooses the zone and leaves the other domains counted"

@@ -1,0 +1,64 @@
+"""Pods on faulty devices in the commands."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from dra_cases.command import dra, findings
+
+CLUSTER = (Path(__file__).parents[3] / "docs/examples/failures-cluster.yaml").read_text()
+DEVICE, CAUSE = "gpu.nvidia.com/gpu-a/gpu-1", "taint gpu.nvidia.com/xid=79:NoSchedule"
+FAULT = {"pod": "default/train-1", "node": "gpu-a", "device": DEVICE, "cause": CAUSE}
+
+
+def answer(*words, text=CLUSTER):
+    return json.loads(dra(*words, "-o", "json", text=text).out)
+
+
+@pytest.mark.parametrize("words", ["gangs -f", "gangs train -f", "devices -f", "explain pod train-1 -f", "simulate"])
+def test_a_table_names_pod_device_and_cause(words):
+    lines = dra(*words.split(), "-", "-o", "table", text=CLUSTER).out.splitlines()
+
+    assert [line for line in lines if "train-1" in line and DEVICE in line and CAUSE in line]
+
+
+def test_by_default_the_gang_shows_its_fault_and_nobody_is_evicted():
+    result = answer("simulate", "-", "--for", "10m")
+
+    assert [(one["status"], one["faults"]) for one in result["podGroups"]] == [("DeviceTainted", [FAULT])]
+    assert result["faults"] == [FAULT]
+    assert not result.get("evictions")
+
+
+def test_with_a_listed_key_the_member_is_replaced():
+    result = answer("simulate", "-", "--for", "10m", "--fault-taints", "a, gpu.nvidia.com/xid")
+
+    assert [(one["pod"], one["reason"]) for one in result["evictions"]] == [("default/train-1", "DeviceFault")]
+    assert [(one["status"], one["placed"]) for one in result["podGroups"]] == [("Scheduled", 2)]
+    assert "faults" not in result
+
+
+def test_a_pod_that_stays_says_why():
+    harmless = CLUSTER.replace("NoSchedule", "None")
+
+    result = answer("simulate", "-", "--evict", "--fault-taints", "gpu.nvidia.com/xid", text=harmless)
+
+    assert result["faults"][0]["notEvicted"] == "the effect of the taint only informs"
+    assert result["podGroups"][0]["message"].endswith(
+        "pod train-1 is not evicted: the effect of the taint only informs"
+    )
+
+
+def test_check_warns():
+    assert findings(CLUSTER) == [f"warning Pod default/train-1 $.status: device {DEVICE} has {CAUSE}"]
+
+
+@pytest.mark.parametrize(
+    "flag", ["--fault-taints=xid:NoSchedule", "--fault-limit-percent=101", "--fault-limit-percent=nan"]
+)
+def test_a_bad_setting_is_refused(flag):
+    ended = dra("simulate", "-", flag, text=CLUSTER)
+
+    assert ended.code == 2
+    assert "expected a " in ended.err

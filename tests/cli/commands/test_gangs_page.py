@@ -1,0 +1,50 @@
+"""The examples of `docs/use/gangs.md` do what the page says."""
+
+import json
+import re
+from pathlib import Path
+
+import yaml
+
+from dra_builders.gpu_worlds import GPU_NAME, members
+from dra_builders.shorthand import Json
+from dra_builders.worlds import manifests
+from dra_cases.command import dra
+
+PAGE = (Path(__file__).parents[3] / "docs/use/gangs.md").read_text()
+TRAINING, MESSAGE, SERVING = re.findall(r"```\w+\n(.*?)```", PAGE, re.DOTALL)[:3]
+
+
+def simulate(gpus: list[int], *objects: Json) -> tuple[list[str], set[str]]:
+    nodes = {
+        f"r{number}": {
+            "has": {GPU_NAME: count},
+            "labels": {"example.com/block": "b1", "example.com/rack": f"r{number}"},
+        }
+        for number, count in enumerate(gpus, start=1)
+    }
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*manifests({"nodes": nodes}), *objects]})
+    result = json.loads(dra("simulate", "-", text=text).out)
+    return [one["spec"]["selectedNode"] for one in result["bindRequests"]], {
+        one["message"] for one in result["pending"]
+    }
+
+
+def test_the_job_goes_to_one_rack() -> None:
+    assert simulate([3, 4], *yaml.safe_load_all(TRAINING)) == (["r2"] * 4, set())
+
+
+def test_the_job_waits_with_the_message_on_the_page() -> None:
+    assert simulate([2, 3], *yaml.safe_load_all(TRAINING)) == ([], {" ".join(MESSAGE.split())})
+
+
+def test_the_second_replica_does_not_start_in_part() -> None:
+    sizes = {"router": "1x0", "replica-0": "2x1", "replica-1": "2x1"}
+    pods = manifests(
+        {"pods": {leaf: members({"are": size, "group": f"serving/{leaf}"}) for leaf, size in sizes.items()}}
+    )
+
+    nodes, (message,) = simulate([3, 1], next(yaml.safe_load_all(TRAINING)), yaml.safe_load(SERVING), *pods)
+
+    assert len(nodes) == 3
+    assert "for subgroup replica-1" in message

@@ -1,0 +1,185 @@
+"""Gangs that no node takes, in the loop: what is launched for them, and when they are bound."""
+
+from pathlib import Path
+
+import pytest
+import yaml
+from msgspec.structs import replace
+
+from dra_builders.shorthand import Json
+from dra_builders.worlds import SHORT, standard_classes
+from dra_cases.gpu_clusters import gpu_resource
+from dra_cases.turns import NOW, Play
+from dra_cli.reports.explain.explain_pod import explain_with_supply
+from dra_loop.loop import Loop
+from dra_scheduling.basics.reasons import ClusterEvent
+from dra_scheduling.basics.times import seconds_of, time_of
+from dra_scheduling.cluster import Cluster
+from dra_scheduling.cycle.events import NodeClaimWrite, WriteResult
+from dra_scheduling.cycle.nodes.batch_window import PlanSettings
+from dra_scheduling.cycle.scheduler_state import SchedulerSettings
+from dra_scheduling.model.conditions import Condition
+from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
+from dra_scheduling.wire import KubernetesObject, read
+
+BASE, LISTED = yaml.safe_load_all(Path(__file__).with_name("plans.yaml").read_text())
+CASES = {case["name"]: case for case in LISTED}
+
+
+class Server(Cluster):
+    """The objects of a `Play`, each shown to a scheduler as well."""
+
+    def __init__(self, world: Json, most_pods: int = 2) -> None:
+        super().__init__()
+        self.made: dict[str, NodeClaim] = {}
+        self.bound: dict[str, str] = {}
+        self.told: dict[str, str] = {}
+        self.victims: list[str] = []
+        settings = SchedulerSettings(plan=PlanSettings(most_pods=most_pods), gpu=gpu_resource())
+        self.loop = Loop(map(read, standard_classes()), settings, seconds_of(NOW))
+        self.play = Play()
+        self.play.cluster = self
+        self.play.add(BASE | world)
+        self.wait()
+
+    def apply(self, value: KubernetesObject) -> ClusterEvent:
+        self.loop.put(value)
+        return super().apply(value)
+
+    def wait(self) -> None:
+        for _ in range(30):
+            self.loop.now += 1
+            decided = self.loop.decide()
+            self.told |= {one.pod.metadata.name: one.message for one in decided.conditions}
+            self.bound |= {one.pod.metadata.name: one.node for group in decided.bind_groups for one in group.members}
+            self.victims += sorted(one.key.name for one in decided.victims)
+            for order in decided.node_claims:
+                self.made[order.claim.name] = order.claim
+                self.apply(order.claim)
+                self.loop.observe(NodeClaimWrite(order.claim.name, WriteResult.DONE))
+
+    def launch(self, claim: NodeClaim) -> None:
+        labels = {one.key: one.values[0] for one in claim.spec.requirements if one.operator == "In"}
+        self.apply(replace(claim, metadata=replace(claim.metadata, labels=claim.metadata.labels | labels)))
+        self.play.launch(
+            claim.name,
+            {
+                "type": labels[SHORT["type"]],
+                "node": f"node-{claim.name}",
+                "ready": True,
+                "zone": labels.get(SHORT["zone"], "z1"),
+            },
+        )
+        self.wait()
+
+    @property
+    def launched(self) -> list[str]:
+        required = ({one.key: one.values for one in claim.spec.requirements} for claim in self.made.values())
+        return sorted(
+            " ".join((one[SHORT["type"]][0], *one.get(SHORT["zone"], ()), *one.get("rack", ()))) for one in required
+        )
+
+
+@pytest.mark.parametrize("case", CASES.values(), ids=CASES)
+def test_a_gang_gets_the_nodes_that_the_case_says_and_runs_on_them(case: Json) -> None:
+    server = Server(case)
+    assert server.launched == case["makes"], server.told
+    assert case.get("says", "") in " ".join(server.told.values())
+
+    for claim in list(server.made.values()):
+        server.launch(claim)
+
+    assert (len(server.bound), server.launched) == (case.get("bound", 0), case["makes"]), server.told
+
+
+def test_members_wait_for_the_last_node_also_after_a_restart() -> None:
+    server = Server({})
+    first, second, last = server.made.values()
+
+    server.launch(first)
+    server.loop.restart()
+    server.launch(second)
+    assert (server.bound, len(server.made)) == ({}, 3)
+    assert server.told["p-00"] == "waits until all nodes planned for PodGroup default/g are ready"
+    server.launch(last)
+
+    assert len(set(server.bound.values())) == len(server.made) == 3
+
+
+def test_a_failed_launch_is_replaced_in_the_domain_of_the_others() -> None:
+    server = Server({})
+    first, _, failed = server.made.values()
+    server.launch(first)
+    server.play.add({"types": {"cheap": {"devices": {"a": 1}, "zones": ["z1"], "price": 0.1}}})
+
+    server.apply(replace(failed, status=NodeClaimStatus(conditions=(Condition(type="Launched", status="False"),))))
+    server.wait()
+
+    assert server.launched == ["one z2"] * 4
+
+
+@pytest.mark.parametrize(("status", "bound"), [("True", ["p-00", "p-01", "p-02"]), ("False", ["small-00", "small-01"])])
+def test_a_backlog_gets_the_first_nodes_of_a_gang_only_if_the_last_never_comes(status: str, bound: list[str]) -> None:
+    server = Server({"pools": {"default": {"limits": {"cpu": 24}}}})
+    first, second, last = server.made.values()
+    server.play.add({"pods": {"small": {"wants": ["r"], "count": 3}}, "pools": {"default": {"limits": {"cpu": 1}}}})
+    server.launch(first)
+    server.loop.restart()
+    server.launch(second)
+    assert "on 2: held for PodGroup default/g" in server.told["small-00"]
+
+    if status == "True":
+        server.launch(last)
+    else:
+        server.apply(replace(last, status=NodeClaimStatus(conditions=(Condition(type="Launched", status=status),))))
+        server.wait()
+
+    assert sorted(server.bound) == bound
+
+
+def test_room_that_a_higher_priority_takes_while_the_gang_waits_is_replaced() -> None:
+    server = Server({})
+    first, *_ = server.made.values()
+    server.launch(first)
+
+    server.play.add({"pods": {"other": {"wants": ["r"], "priority": 1}}})
+    server.wait()
+
+    assert (list(server.bound), server.launched) == (["other"], ["one z2"] * 4)
+
+
+def test_an_explanation_finds_the_held_nodes_without_the_loop() -> None:
+    server = Server({})
+    server.launch(next(iter(server.made.values())))
+    server.play.add({"pods": {"small": {"wants": ["r"]}}})
+    cluster = server.loop.cluster
+    cluster.gang_nodes.update({})
+    (pod,) = (one for one in cluster.placements.pods.values() if one.key.name == "small")
+
+    (nodes,) = explain_with_supply(cluster, pod, time_of(server.loop.now)).nodes
+
+    assert "held for PodGroup default/g" in nodes.view.refusals[0].message
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+@pytest.mark.parametrize(("is_launched", "victims"), [(True, ["low"]), (False, [])])
+def test_nobody_is_evicted_for_a_gang_before_all_its_new_nodes_are_there(is_launched, victims, restarts):
+    low, high = {"runs": "old", "cpu": 8}, {"group": "g", "cpu": 8, "count": 3, "priority": 9}
+    world = {"pools": {"default": {"limits": {"nodes": 2}}}, "nodes": {"old": {"cpu": 8}}, "groups": {"g": {"min": 3}}}
+    server = Server(world | {"pods": {"low": low, "p": high}})
+    first, last = server.made.values()
+
+    server.launch(first)
+    if restarts:
+        server.loop.restart()
+        server.wait()
+    assert not server.victims
+    if is_launched:
+        server.play.add({"pods": {"backlog": {"cpu": 8}}})
+        server.launch(last)
+    else:
+        server.apply(replace(last, status=NodeClaimStatus(conditions=(Condition(type="Launched", status="False"),))))
+        server.wait()
+        server.wait()
+
+    assert (server.victims, server.bound, len(server.made)) == (victims, {}, 2 if is_launched else 3)
