@@ -14,7 +14,10 @@ import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
+import dra_scheduling
 from dra_checkout import ROOT, project_files
+from dra_cli.__main__ import COMMANDS
+from dra_cli.ui.routes import ROUTES
 
 # A package called operator here would take the place of Python's own module.
 NO_PACKAGE = ("operator", "binder", "scheduling", "tests")
@@ -29,6 +32,7 @@ PACKAGES = (
     "binder/dra_binder",
     "operator/dra_operator",
 )
+OLD_PLACES = "dra_deprecated.old_places"
 
 # One letter of each in brackets, so that this file does not hold what it looks for.
 REGISTRY = re.compile(r"py[p]i\.org|python[h]osted\.org|npm[j]s\.|proxy\.go[l]ang\.org|crates[.]io|repo1?\.[m]aven")
@@ -39,6 +43,10 @@ def product_modules() -> Iterator[tuple[str, Path]]:
     for package in PACKAGES:
         for path in project_files(ROOT / package, "*.py"):
             yield path.relative_to(ROOT).as_posix(), path
+
+
+def module_at(name: str) -> str:
+    return ".".join(Path(name).with_suffix("").parts[1:]).removesuffix(".__init__")
 
 
 def places_of(pattern: re.Pattern[str]) -> Iterator[str]:
@@ -62,9 +70,38 @@ def test_a_package_is_typed(package: str) -> None:
     assert (ROOT / package / "py.typed").is_file()
 
 
+def arguments_of_import_module() -> Iterator[tuple[str, ast.expr]]:
+    for name, path in product_modules():
+        text = path.read_text()
+        for node in ast.walk(ast.parse(text)) if "import_module" in text else ():
+            if isinstance(node, ast.Call) and ast.unparse(node.func).endswith("import_module"):
+                yield module_at(name), node.args[0]
+
+
+def imports_by_string() -> Iterator[tuple[str, str]]:
+    """Each importer with what it imports. One that computes the names needs its table here, or this is a KeyError."""
+    tables = {
+        "dra_cli.__main__": [run.partition(":")[0] for run in COMMANDS.values()],
+        "dra_cli.ui.web_site": [f"dra_cli.ui.{route.page.partition(':')[0]}" for route in ROUTES.values()],
+        "dra_scheduling": [getattr(dra_scheduling, name).__module__ for name in dra_scheduling.__all__],
+        # It imports only when an old name is asked for, which the product never does: that warns, and fails its test.
+        OLD_PLACES: [],
+    }
+    for module, argument in arguments_of_import_module():
+        yield from (
+            (module, one) for one in ([argument.value] if isinstance(argument, ast.Constant) else tables[module])
+        )
+
+
+def test_of_the_deprecated_modules_only_old_places_imports_by_string() -> None:
+    assert {module for module, _ in arguments_of_import_module() if module.startswith("dra_deprecated")} == {OLD_PLACES}
+
+
 def test_the_graph_of_imports_has_no_cycle() -> None:
     graph = grimp.build_graph(*(Path(package).name for package in PACKAGES), cache_dir=None)
     imports = {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
+    for module, imported in imports_by_string():
+        imports[module].add(imported)
 
     # A CycleError names the modules.
     assert set(TopologicalSorter(imports).static_order()) == graph.modules
@@ -79,8 +116,7 @@ def dependencies() -> dict[str, Requirement]:
 def test_every_imported_library_is_declared() -> None:
     own = {Path(package).name for package in PACKAGES}
     graph = grimp.build_graph(*own, include_external_packages=True, exclude_type_checking_imports=True, cache_dir=None)
-    modules = (".".join(Path(name).with_suffix("").parts[1:]) for name, _ in product_modules())
-    imports = (graph.find_modules_directly_imported_by(module.removesuffix(".__init__")) for module in modules)
+    imports = (graph.find_modules_directly_imported_by(module_at(name)) for name, _ in product_modules())
     imported = {module.partition(".")[0] for module in chain(*imports)} - own - sys.stdlib_module_names
     homes, declared = packages_distributions(), dependencies().keys()
 

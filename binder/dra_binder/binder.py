@@ -23,6 +23,7 @@ from dra_binder.steps import (
     read_pod,
 )
 from dra_binder.volume_steps import release_volumes
+from dra_deprecated.old_ports import adapt_old_ports
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.retry import RetryPolicy, retry
 from dra_scheduling.model.crds.bindrequests import FAILED, SUCCEEDED, BindRequest
@@ -63,7 +64,7 @@ class Binder:
         turns: Turns | None = None,
         barriers: Barriers | None = None,
     ) -> None:
-        self._ports = ports
+        self._ports: Ports = adapt_old_ports(ports)
         self._settings = settings
         self._turns = turns if turns is not None else Turns()
         self._barriers = barriers if barriers is not None else Barriers()

@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from dra_deprecated.old_ports import NO_PORT, adapt_old_ports
+from dra_deprecated.old_ports import NO_PORT
 from dra_scheduling.model.claims import AllocationResult, ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest, BindRequestStatus
 from dra_scheduling.model.ids import DeviceID, ObjectKey, PoolKey
@@ -359,6 +359,3 @@ class Ports(msgspec.Struct, frozen=True, kw_only=True):
     dry_runs: DryRuns | None = None
     revoke: Callable[[Pod], Awaitable[None]] | None = None
     """Makes the Bindings of an unbound pod fail that are still on their way. Given where writes can arrive late."""
-
-    def __post_init__(self) -> None:
-        adapt_old_ports(self)

@@ -50,10 +50,7 @@ def _moved_value(module: str, name: str) -> object:
     if place is None:
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
     warnings.warn(f"{module}.{name} is deprecated: use {'.'.join(place)}", DeprecationWarning, stacklevel=2)
-    value = getattr(import_module(place[0]), place[1])
-    if isinstance(value, type) and hasattr(value, "on_old_name"):
-        value.on_old_name()
-    return value
+    return getattr(import_module(place[0]), place[1])
 
 
 def keep_old_names(module: str) -> None:

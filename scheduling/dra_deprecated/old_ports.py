@@ -3,7 +3,7 @@
 # ruff: noqa: ANN401  the types are those of the binder, which stands on this package
 from typing import Any
 
-from msgspec.structs import force_setattr
+from msgspec.structs import replace
 
 from dra_deprecated.old_members import warn
 
@@ -30,9 +30,9 @@ class _Report(_Adapter):
         self._port.waiting(*(arguments if hasattr(self._port, "evicted") else arguments[:3]))
 
 
-def adapt_old_ports(ports: Any) -> None:
-    """Let the binder call `Ports` without `volumes` and `evictions` with the arguments of their time."""
+def adapt_old_ports(ports: Any) -> Any:
+    """Return `Ports` that take today's arguments: these, or a copy with adapters if they are of the first form."""
     if ports.volumes is NO_PORT and ports.evictions is NO_PORT:
         warn("Ports", "the first form", "the one with volumes and evictions", 3)
-        force_setattr(ports, "pods", _Pods(ports.pods))
-        force_setattr(ports, "report", _Report(ports.report))
+        return replace(ports, pods=_Pods(ports.pods), report=_Report(ports.report))
+    return ports

@@ -253,7 +253,9 @@ def test_a_pool_takes_its_old_keywords_and_the_search_calls_no_wrapper():
     again = NodePool(pool.key, pool.pool, sights=pool.sights, features=cluster.features)
 
     assert again.available(anything, stock=pool.stock(cluster.ledger)) == 0b111100
-    assert not any(hasattr(one, "__wrapped__") for one in (NodePool.available_for, NodePool.roomy_for))
+    assert not any(
+        hasattr(one, "__wrapped__") for one in (NodePool.__init__, NodePool.available_for, NodePool.roomy_for)
+    )
 
 
 async def test_the_binder_works_through_ports_of_the_first_release():
@@ -285,6 +287,7 @@ async def test_the_binder_works_through_ports_of_the_first_release():
 
     assert server.bindings == [("uid-default-one", "a")]
     assert report.events == [("Bound", "uid-default-one", "")]
+    assert (type(ports.pods), ports.report) == (OwnPods, report)
 
 
 def test_charges_are_still_read_like_tuples():

@@ -103,7 +103,7 @@ def _page_of(request: PageRequest) -> PageFunction:
     if request.route not in ROUTES:
         raise PageError("No such page", "The menu has all pages, and the search finds an object by its name.")
     module, function = ROUTES[request.route].page.split(":")
-    page: PageFunction = getattr(import_module(f"dra_simulator.ui.{module}"), function)
+    page: PageFunction = getattr(import_module(f"dra_cli.ui.{module}"), function)
     return page
 
 

@@ -11,9 +11,9 @@ from typing import NamedTuple, Protocol
 
 import msgspec
 
-from dra_deprecated.old_methods import OldLedger
 from dra_scheduling.basics.journal import Journal
 from dra_scheduling.devices.consumable_capacity import full_name
+from dra_scheduling.devices.old_methods import OldLedger
 from dra_scheduling.model.claims import AllocationResult, DeviceRequestAllocationResult, ResourceClaim
 from dra_scheduling.model.ids import DeviceID, PoolKey
 

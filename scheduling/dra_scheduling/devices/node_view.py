@@ -8,8 +8,8 @@ from typing import Protocol, TypeVar
 
 import msgspec
 
-from dra_deprecated.old_methods import OldNodePool
-from dra_scheduling.basics.features import LIST_ATTRIBUTES, Features
+from dra_deprecated.old_members import warn
+from dra_scheduling.basics.features import DEFAULT_FEATURES, LIST_ATTRIBUTES, Features
 from dra_scheduling.devices.attributes import AttributeKey, AttributeSource, derivation_error, values_of
 from dra_scheduling.devices.bits import mask_among, members
 from dra_scheduling.devices.compatibility_groups import Company, Memberships, apart, companies_of
@@ -24,6 +24,7 @@ from dra_scheduling.devices.indexed_slice import (
     SliceTaints,
 )
 from dra_scheduling.devices.ledger import Charge, CounterKey, Ledger, TakenDevices
+from dra_scheduling.devices.old_methods import OldNodePool
 from dra_scheduling.devices.partitionable_devices import CounterState
 from dra_scheduling.devices.pool_signature import (
     InterestedClaims,
@@ -113,7 +114,19 @@ class PoolOnNode(OldNodePool):
         "width",
     )
 
-    def __init__(self, key: PoolKey, pool: PoolState, slice_views: tuple[SliceOnNode, ...], features: Features) -> None:
+    def __init__(
+        self,
+        key: PoolKey,
+        pool: PoolState,
+        slice_views: tuple[SliceOnNode, ...] = (),
+        features: Features = DEFAULT_FEATURES,
+        *,
+        sights: tuple[SliceOnNode, ...] | None = None,
+    ) -> None:
+        # Not `old_arguments`, which would cost a call for every view.
+        if sights is not None:
+            warn("PoolOnNode", "sights", "slice_views")
+            slice_views = sights
         self.key = key
         self.pool = pool
         self.slice_views = slice_views

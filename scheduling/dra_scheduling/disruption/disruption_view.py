@@ -7,11 +7,11 @@ from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
-from dra_deprecated.old_methods import OldOutlook
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.statement import EvictedAs, Statement
 from dra_scheduling.devices.ledger import holder_of
 from dra_scheduling.disruption.held_devices import held_nodes
+from dra_scheduling.disruption.old_methods import OldOutlook
 from dra_scheduling.disruption.prices import Prices
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.pods import Pod

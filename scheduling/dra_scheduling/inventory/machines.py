@@ -9,7 +9,7 @@ from operator import or_
 
 import msgspec
 
-from dra_deprecated.old_methods import OldMachineTable
+from dra_deprecated.old_members import OldAttribute
 from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.basics.requirements import Requirements
 from dra_scheduling.basics.resources import Resources
@@ -30,6 +30,17 @@ class MachineClass(msgspec.Struct, frozen=True, kw_only=True):
 
     first: Machine
     members: int
+
+
+class OldMachineTable:
+    """Deprecated attributes of `MachineTable`."""
+
+    __slots__ = ()
+    kin = OldAttribute("machine_class")
+    kin_in = OldAttribute("classes_in")
+    kin_names = OldAttribute("class_names")
+    fitting = OldAttribute("most_room.fitting")
+    most = OldAttribute("most_room.most")
 
 
 class MachineTable(OldMachineTable):

@@ -1,8 +1,8 @@
 """What is where: the pods and the made-up slices of each node. Kept by events."""
 
-from dra_deprecated.old_methods import OldNodeIndex
 from dra_operator.providers.instances import KWOK, provider_of_claim
 from dra_operator.roles.kwok.objects import is_made_up
+from dra_operator.roles.kwok.old_methods import OldNodeIndex
 from dra_operator.roles.kwok.pools import is_made_up as is_published_here
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.inverted_index import InvertedIndex

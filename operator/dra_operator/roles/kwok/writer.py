@@ -1,11 +1,11 @@
 """The requests of provider, kubelet and drivers. Each may be made twice, and changes what it was decided on only."""
 
-from dra_deprecated.old_methods import OldKwokWriter
 from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError
 from dra_operator.api_resources import CSI_NODES, NODES, PODS, SLICES
 from dra_operator.rate_limiting import micro_timestamp
 from dra_operator.roles.kwok.objects import LEASE_NAMESPACE, lease_of, node_of, node_status, provider_id
+from dra_operator.roles.kwok.old_methods import OldKwokWriter
 from dra_operator.roles.kwok.pools import Publish, Withdraw
 from dra_scheduling.basics.features import DEFAULT_FEATURES, Features
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
