@@ -120,7 +120,6 @@ class EvictionAttempt:
                 await self._ports.evictions.delete(pod)
             elif isinstance(error, BudgetError) or _is_running(await self._read(victim)):
                 raise
-        progress.log.info("evicted", victim=str(victim.key), reason=self._promise.reason)
         if progress.pod is not None:
             self._ports.report.evicted(progress.request, progress.pod, pod, self._promise.reason)
 

@@ -102,7 +102,7 @@ FAULTY_PODS = _gauge(
 )
 FAULT_BRAKED_PODS = _gauge("fault_braked_pods", "Pods that are not evicted because many devices turned faulty at once.")
 EVICTIONS = _counter(
-    "evictions", "Pods that were evicted for other pods, with their gang or for a fault, by reason.", "reason"
+    "evictions", "Pods that were evicted for other pods, with their gang, for a fault or a drain, by reason.", "reason"
 )
 PLAN_SECONDS = _histogram(
     "plan_seconds",

@@ -1,8 +1,20 @@
-"""Ends pods through the Eviction API, or by deletion. Never another pod of the same name."""
+"""Ends pods through the Eviction API, or by deletion. Never another pod of the same name. Logs and counts them."""
 
 from dra_kube.api import Api, Json
 from dra_operator.api_resources import PODS
+from dra_operator.logs import log
+from dra_operator.metrics import EVICTIONS
+from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
+
+_log = log("evictions")
+
+
+def record_eviction(pod: Pod, cause: str, message: str, preemptor: ObjectKey | None = None) -> None:
+    """Log and count an eviction that the API server has accepted. Every role calls this, with an `EvictionCause`."""
+    EVICTIONS.labels(cause).inc()
+    by = {} if preemptor is None else {"preemptor": str(preemptor)}
+    _log.info("evicted pod", victim=str(pod.key), node=pod.spec.node_name, reason=str(cause), why=message, **by)
 
 
 class KubeEvictions:

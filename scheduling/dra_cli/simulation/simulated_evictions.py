@@ -12,7 +12,7 @@ from dra_cli.emulation.disruption_controller import with_healthy
 from dra_cli.simulation.simulated_api import SimulatedApi
 from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.times import seconds_of, time_of
-from dra_scheduling.cycle.decisions import Decisions, StaleGang
+from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.disruption.pod_disruption_budgets import PodBudgets, takes_disruption
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import FAILED, PENDING, BindRequest
@@ -65,7 +65,7 @@ class SimulatedEvictions:
         self.done: list[PodEviction] = []
         self.stale: dict[ObjectKey, Pod] = {}
         """The pods of stale gangs that are to be evicted."""
-        self._causes: dict[ObjectKey, StaleGang] = {}
+        self._causes: dict[ObjectKey, EvictionRequest] = {}
         self._replacements = Counter[ObjectKey]()
         self._to_replace: set[str] = set()
         self._evicted: set[str] = set()
@@ -155,7 +155,7 @@ class SimulatedEvictions:
         return [
             PodEviction(
                 pod=pod,
-                reason=one.reason if one else STALE,
+                reason=str(one.cause) if one else STALE,
                 time=self._api.time,
                 preemptor=one.preemptor if one else None,
             )

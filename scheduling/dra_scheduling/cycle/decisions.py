@@ -2,13 +2,15 @@
 
 import msgspec
 
+from dra_deprecated.old_members import OldAttribute, OldKeywords
+from dra_deprecated.old_places import keep_old_names
 from dra_scheduling.disruption import Step
 from dra_scheduling.jobs.job import JobKey
-from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.base import OwnerReference
 from dra_scheduling.model.crds.bindrequests import Victim
 from dra_scheduling.model.crds.eviction_records import EvictionRecord
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.metadata.claim_releases import ClaimRelease
 from dra_scheduling.model.pods import Pod
@@ -32,15 +34,17 @@ class NodeClaimOrder(msgspec.Struct, frozen=True, kw_only=True):
     nominated: tuple[Nominated, ...]
 
 
-class StaleGang(msgspec.Struct, frozen=True):
-    """Pods to evict because their gang or subgroup has been below its minimum for too long, or for another `reason`."""
+class EvictionRequest(msgspec.Struct, frozen=True, metaclass=OldKeywords):
+    """Pods of one job that the scheduler evicts itself. The victims of a promise are evicted by the binder."""
 
     job: JobKey
     pods: tuple[Pod, ...]
     message: str
-    reason: str = STALE
+    cause: EvictionCause = EvictionCause.STALE
     preemptor: ObjectKey | None = None
-    """The lost member of another gang, if the pods make room for its replacement."""
+    """The lost member of another gang, if the pods make room for its spare."""
+
+    reason = OldAttribute("cause", str)
 
 
 class EvictionNotice(msgspec.Struct, frozen=True):
@@ -62,7 +66,7 @@ class ReleaseRequest(msgspec.Struct, frozen=True):
 class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     """The decisions of one call.
 
-    `bind_groups` become BindRequests, `conditions` are said on pods, `node_claims` are created or extended, and
+    `bind_groups` become BindRequests, `conditions` are set on pods, `node_claims` are created or extended, and
     `withdrawn` NodeClaims are deleted because their pods wait for other ones. `disruption` are writes that remove
     nodes, in order.
 
@@ -75,7 +79,8 @@ class Decisions(msgspec.Struct, frozen=True, kw_only=True):
     node_claims: tuple[NodeClaimOrder, ...] = ()
     withdrawn: tuple[NodeClaim, ...] = ()
     disruption: tuple[Step, ...] = ()
-    stale: tuple[StaleGang, ...] = ()
+    stale: tuple[EvictionRequest, ...] = ()
+    """The evictions without a promise, of every cause."""
     releases: tuple[ReleaseRequest, ...] = ()
     promises: tuple[BindGroup, ...] = ()
     withdrawn_promises: tuple[Assignment, ...] = ()
@@ -120,3 +125,6 @@ def decided(*outcomes: Assignment | PodCondition) -> Decisions:
         bind_groups=tuple(BindGroup(tuple(members)) for members in groups.values()),
         conditions=tuple(one for one in outcomes if not isinstance(one, Assignment)),
     )
+
+
+keep_old_names(__name__)

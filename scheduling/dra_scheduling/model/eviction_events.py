@@ -1,7 +1,11 @@
-"""The Events (v1) about evicted pods. No decision reads them, but only they keep why a pod had to go, and for whom."""
+"""The causes of evictions, and the Events (v1) about evicted pods. Only these keep why a pod went, and for whom."""
+
+from enum import StrEnum
 
 from dra_scheduling.model.base import ObjectMeta, Value
+from dra_scheduling.model.crds.bindrequests import CONSOLIDATE, PREEMPT, RECLAIM
 from dra_scheduling.model.crds.podgroups import POD_GROUP_ANNOTATION
+from dra_scheduling.model.device_faults import DEVICE_FAULT
 from dra_scheduling.model.pods import Pod
 
 EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled,reason!=FailedScheduling"
@@ -9,6 +13,22 @@ EVENT_SELECTOR = "source=dra-scheduler,involvedObject.kind=Pod,reason!=Scheduled
 PREEMPTED = "Preempted"
 STALE_EVICTED, UNREADY_EVICTED, FAULTY_EVICTED = "StaleGangEvicted", "UnreadyGangEvicted", "FaultyPodEvicted"
 VICTIM_NODE, VICTIM_OWNER, VICTIM_GROUP = (f"dra-scheduler.dev/{name}" for name in ("node", "owner", "pod-group"))
+
+
+class EvictionCause(StrEnum):
+    """Why a pod is evicted. The values are those of a promise's `reason`, and of that label in the metric."""
+
+    PREEMPT = PREEMPT
+    RECLAIM = RECLAIM
+    CONSOLIDATE = CONSOLIDATE
+    """These three make room for a pending job, or for the spare of a gang that has lost a member."""
+    STALE = "Stale"
+    """The gang has been below its minimum for too long, or is left over from an eviction that was not completed."""
+    NEVER_READY = "NeverReady"
+    GANG_MOVED = "GangMoved"
+    DEVICE_FAULT = DEVICE_FAULT
+    NODE_DRAINED = "NodeDrained"
+    """The pod's NodeClaim is being deleted, by disruption or by anybody else."""
 
 
 class InvolvedObject(Value, frozen=True):

@@ -36,7 +36,7 @@ class RestartedWorld(VictimWorld):
             found += self.run(due - self.now)
         gangs = [gang for one in found for gang in one.stale]
         self.now = self.now if gangs else end
-        self.reasons += [f"{gang.reason}: {gang.message}" for gang in gangs]
+        self.reasons += [f"{gang.cause}: {gang.message}" for gang in gangs]
         return [pod.metadata.name for gang in gangs for pod in gang.pods]
 
     def pod(self, name: str) -> Pod:

@@ -17,11 +17,10 @@ from dra_kube.retry import Backoff, RetryPolicy
 from dra_operator.api.binder_ports import KubeBindRequests, KubeClaims, KubeVolumes
 from dra_operator.api.dry_runs import KubeDryRuns
 from dra_operator.api.events import EventMessage, EventType, Recorder, Regarding, bind_failed, evicted, scheduled
-from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api.leader_election import Leadership
 from dra_operator.concurrency import Slot
 from dra_operator.host import monotonic
-from dra_operator.metrics import EVICTIONS
 from dra_operator.rate_limiting import LevelGate, timestamp
 from dra_operator.roles.binder.binding import Binding
 from dra_operator.roles.binder.late_write_fences import FencedPods, LeadersApi, OpenBindings
@@ -80,13 +79,14 @@ class EventReport:
         self._tell(pod, EventType.NORMAL, cause.value, message)
 
     def evicted(self, request: BindRequest, pod: Pod, victim: Pod, reason: str) -> None:
-        """Tell both pods, and count the eviction."""
-        EVICTIONS.labels(reason).inc()
+        """Record the eviction, and an Event on both pods."""
         why = f"on node {request.spec.selected_node} (reason: {reason})"
         # The first words are kube-scheduler's, which tools look for.
         group = pod.spec.scheduling_group.pod_group_name
         preemptor = f"podgroup {pod.key.namespace}/{group} for pod {pod.key}" if group else f"pod {pod.key}"
-        self._recorder.tell(evicted(victim, EventType.NORMAL, PREEMPTED, f"Preempted by {preemptor} {why}"))
+        message = f"Preempted by {preemptor} {why}"
+        record_eviction(victim, reason, message, pod.key)
+        self._recorder.tell(evicted(victim, EventType.NORMAL, PREEMPTED, message))
         self._tell(pod, EventType.NORMAL, PREEMPTING, f"Evicted pod {victim.key} to run {why}")
 
     def failed(self, request: BindRequest, pod: Pod, reason: str) -> None:

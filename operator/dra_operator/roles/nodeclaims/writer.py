@@ -14,7 +14,7 @@ from dra_kube.api import MERGE_PATCH, Api, Json
 from dra_kube.errors import ConflictError, MissingError, ThrottledError, UnclearError
 from dra_kube.resources import Resource
 from dra_kube.retry import Backoff, RetryPolicy
-from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api_resources import BY_KIND, INSTANCE_TYPES, NODE_CLAIMS, NODE_POOLS, NODES
 from dra_operator.rate_limiting import Clock
 from dra_operator.roles.nodeclaims.unusable import Unusable
@@ -22,6 +22,7 @@ from dra_scheduling.model.conditions import Condition
 from dra_scheduling.model.crds.instancetypes import Failure, InstanceType, InstanceTypeStatus
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool, NodePoolStatus
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.nodeclaims import ChangeNode, ChangeStatus, ChangeType
@@ -151,6 +152,8 @@ class StepWriter:
         except (ThrottledError, UnclearError) as error:
             # The server's answer to a pod that two budgets protect is an internal error.
             return self._refused(uid, before, error)
+        else:
+            record_eviction(pod, EvictionCause.NODE_DRAINED, "its node is being drained")
         self._blocked.pop(uid, None)
         return None
 
@@ -160,6 +163,7 @@ class StepWriter:
             await KubeEvictions(self._api).delete(pod)
         except (MissingError, ConflictError):
             return
+        record_eviction(pod, EvictionCause.NODE_DRAINED, "deleted, because its node's termination grace period ends")
 
     def _refused(self, uid: str, before: Blocked | None, error: ThrottledError | UnclearError) -> Blocked:
         times = 1 if before is None else before.times + 1

@@ -10,12 +10,10 @@ from msgspec.structs import replace
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, StaleGang
+from dra_scheduling.cycle.decisions import Decisions, EvictionNotice, EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.jobs.failed_starts import NEVER_READY
 from dra_scheduling.jobs.job import DisruptionMode, JobKey
-from dra_scheduling.jobs.staleness import MOVED
 from dra_scheduling.model.base import ObjectMeta, OwnerReference, Value
 from dra_scheduling.model.crds.eviction_records import (
     DecidedEviction,
@@ -23,6 +21,7 @@ from dra_scheduling.model.crds.eviction_records import (
     EvictionRecordSpec,
     GangReadiness,
 )
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims import eviction_backoff as brake
@@ -121,7 +120,7 @@ class DecidedEvictions(LoopPart):
                 self._next_look = now + LOOK_SECONDS
             self._deadlines[key] = now + patience
 
-    def permitted(self, stale: Iterable[StaleGang], now: float) -> tuple[StaleGang, ...]:
+    def permitted(self, stale: Iterable[EvictionRequest], now: float) -> tuple[EvictionRequest, ...]:
         """Return those of the stale gangs that pass the last check, and the rest of gangs that are half evicted."""
         found = [gang for gang in stale if self.passes(gang, now)]
         if self._deadlines and self._next_look <= now:
@@ -158,17 +157,17 @@ class DecidedEvictions(LoopPart):
         self._set(key, replace(spec, readiness=readiness), now)
         self._cluster.holds.wake(self._cluster.failed_starts.set_record(key, self._records.get(key)))
 
-    def passes(self, gang: StaleGang, now: float) -> bool:
+    def passes(self, gang: EvictionRequest, now: float) -> bool:
         """Whether the eviction passes the last check. If it does, it counts as decided."""
         cluster, pod = self._cluster, gang.pods[0]
-        stranded = Stranded(cluster.jobs.job_of(pod), gang.pods, is_unready=gang.reason == NEVER_READY)
+        stranded = Stranded(cluster.jobs.job_of(pod), gang.pods, is_unready=gang.cause == EvictionCause.NEVER_READY)
         if why := eviction_refusal(cluster, stranded, self._settings, now):
             self._notify(pod, REFUSED, f"{gang.message}; nobody is evicted: {why}")
         else:
-            self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.reason == MOVED)
+            self.decided((gang.pods,), now, RETRY_SECONDS, is_awaited=gang.cause == EvictionCause.GANG_MOVED)
         return not why
 
-    def _look_at(self, key: ObjectKey, now: float) -> Iterator[StaleGang]:
+    def _look_at(self, key: ObjectKey, now: float) -> Iterator[EvictionRequest]:
         spec = self._counted(key)
         if spec is None or spec.under_way is None:
             del self._deadlines[key]
@@ -186,7 +185,7 @@ class DecidedEvictions(LoopPart):
         self._deadlines[key] = now + RETRY_SECONDS
         yield from self._finish(list(rest.values()), now)
 
-    def _finish(self, rest: Sequence[Pod], now: float) -> Iterator[StaleGang]:
+    def _finish(self, rest: Sequence[Pod], now: float) -> Iterator[EvictionRequest]:
         """Yield as many as their budgets allow now; they do no work any more."""
         job, refusals = self._cluster.jobs.job_of(rest[0]), budgets_left(self._cluster).refusals(rest)
         message = f"the eviction of {job.key} has begun and was not completed"
@@ -194,7 +193,7 @@ class DecidedEvictions(LoopPart):
         if why := eviction_refusal(self._cluster, Stranded(job, pods or rest, has_begun=True), self._settings, now):
             self._notify(rest[0], REFUSED, f"{message}: {why}")
         else:
-            yield StaleGang(job.key, pods, message)
+            yield EvictionRequest(job.key, pods, message, EvictionCause.STALE)
 
     def _counted(self, key: ObjectKey) -> EvictionRecordSpec | None:
         """Return the record's spec, after counting an eviction that has begun."""

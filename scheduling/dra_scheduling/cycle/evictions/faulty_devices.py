@@ -6,14 +6,14 @@ from msgspec.structs import replace
 
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import Decisions, StaleGang
+from dra_scheduling.cycle.decisions import Decisions, EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.bindrequests import BindRequest
-from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.model.slices import ResourceSlice
@@ -55,7 +55,7 @@ class FaultEvictions(LoopPart):
         self._changed = set(state.changed)
         self._due, self._not_before = dict(state.due), dict(state.not_before)
         self._revision, self._next_look = self._faults.revision, state.next_look
-        self._decided: list[StaleGang] = []
+        self._decided: list[EvictionRequest] = []
         for key in state.evicting:
             self._faults.judge(key, is_evicting=True)
         for key, why in state.spared:
@@ -161,6 +161,8 @@ class FaultEvictions(LoopPart):
             if not cluster.placements.is_victim(pod.metadata.uid):
                 self._evictions.decided(((pod,),), now, RETRY_SECONDS)
                 message = f"pod {pod.metadata.name} is evicted to be replaced: {faults[0]}"
-                self._decided.append(StaleGang(cluster.jobs.job_of(pod).key, (pod,), message, DEVICE_FAULT))
+                self._decided.append(
+                    EvictionRequest(cluster.jobs.job_of(pod).key, (pod,), message, EvictionCause.DEVICE_FAULT)
+                )
         self._due[key] = start
         return True

@@ -14,7 +14,7 @@ from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.held_places import place_hold
 from dra_scheduling.cycle.allocate import POD_STEPS, RELEASED
-from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.holds.held_moves import GANG_MOVE, is_moving, needless_moves
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
@@ -25,9 +25,10 @@ from dra_scheduling.gangs.relocation import NewPlace, Relocation, find_relocatio
 from dra_scheduling.jobs.families.built_in import LONGEST_BACKOFF_SECONDS
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.stand_in_pods import STAND_IN, is_stand_in
-from dra_scheduling.jobs.staleness import MOVED, grace_of
+from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import LONGEST_WAIT_SECONDS, MOVE, Hold
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import is_being_evicted
 from dra_scheduling.victims.promises import EVICTIONS_A_SECOND, MARGIN_SECONDS, end_of
@@ -81,7 +82,7 @@ class GangMoves(LoopPart):
         if self._times and wake & MAY_FIT:
             self._times = {key: (earliest, earliest) for key, (_, earliest) in self._times.items()}
 
-    def decide(self, now: float) -> tuple[StaleGang, ...]:
+    def decide(self, now: float) -> tuple[EvictionRequest, ...]:
         """Return the gangs that move, those of higher priority first. They have passed the last check."""
         if self._cluster.holds.count_of(MOVE):
             # In a gang's turn some of its holds are lent, and would outlast the others.
@@ -91,7 +92,7 @@ class GangMoves(LoopPart):
         jobs, blocked = self._cluster.jobs, self._cluster.repairs.blocked
         self._times = {key: times for key, times in self._times.items() if key in blocked and jobs.get(key)}
         due = filter(None, (jobs.get(key) for key, (when, _) in self._times.items() if when <= now))
-        found: list[StaleGang] = []
+        found: list[EvictionRequest] = []
         for job in sorted(due, key=lambda one: one.rank):
             size = jobs.size(job)
             self._times[job.key] = (now + AGAIN_SECONDS, now + (size > SMALL_GANG) * size * SECONDS_A_MEMBER)
@@ -122,7 +123,7 @@ class GangMoves(LoopPart):
             and not has_grown(cluster, job)
         )
 
-    def _move(self, job: Job, now: float) -> Iterator[StaleGang]:
+    def _move(self, job: Job, now: float) -> Iterator[EvictionRequest]:
         cluster = self._cluster
         pending = list(filter(cluster.is_pending, cluster.jobs.members(job)))
         budget = SearchBudget(steps=POD_STEPS, is_late=self._deadlines.start(SECONDS_PER_POD))
@@ -133,7 +134,7 @@ class GangMoves(LoopPart):
             return
         nodes = in_short(sorted({one.place.node for one in found.places}), SHOWN_NODES)
         message = f"{job.key} has lost a member that cannot be replaced where it runs, and moves to {nodes}"
-        gang = StaleGang(job.key, tuple(found.pods), message, MOVED)
+        gang = EvictionRequest(job.key, tuple(found.pods), message, EvictionCause.GANG_MOVED)
         self._times[job.key] = (now + AGAIN_SECONDS, now + AGAIN_SECONDS)
         if self._evictions.passes(gang, now):
             until = self._end_of(job, found, now)

@@ -23,7 +23,7 @@ from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.claims import ResourceClaim
 from dra_scheduling.model.crds.holds import CONTROLLER, LONGEST_WAIT_SECONDS, MOVE, REPLACEMENT, Hold, hold_key
-from dra_scheduling.model.device_faults import DEVICE_FAULT
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Node, Pod
 from dra_scheduling.model.workloads import ScalableObject
@@ -168,7 +168,7 @@ class HeldReplacements(LoopPart):
     def settled(self, decisions: Decisions, now: float) -> Decisions:  # noqa: ARG002  part of the protocol
         """Let the holds of a stale gang go with it."""
         jobs = self._cluster.jobs
-        for gang in (one for one in decisions.stale if one.reason != DEVICE_FAULT):
+        for gang in (one for one in decisions.stale if one.cause != EvictionCause.DEVICE_FAULT):
             self._evicted.update(pod.metadata.uid for pod in gang.pods)
             if (job := jobs.get(gang.job)) is not None:
                 leaves = {jobs.leaf_of(job, pod) for pod in gang.pods}

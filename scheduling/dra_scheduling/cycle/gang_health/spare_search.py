@@ -12,7 +12,7 @@ from dra_scheduling.allocation.search_budget import SECONDS_PER_POD, SearchBudge
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.allocate import POD_STEPS
-from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, StaleGang
+from dra_scheduling.cycle.decisions import NO_DECISIONS, Decisions, EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.preempt import MAY_EVICT, Preemption
 from dra_scheduling.cycle.gang_health.held_replacements import HeldReplacements
@@ -24,6 +24,7 @@ from dra_scheduling.gangs.spare_places import SpareTrial, spare_trial
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.holds import Hold
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import DISRUPTION_TARGET, Pod
 from dra_scheduling.state.assignments import Refused, Unschedulable
 from dra_scheduling.victims.preemptor import preemptor_of
@@ -115,7 +116,7 @@ class SpareSearch(LoopPart):
         if not (wanting or self._due):
             return NO_DECISIONS
         self._due = {key: when for key, when in self._due.items() if key in wanting}
-        evictions: list[StaleGang] = []
+        evictions: list[EvictionRequest] = []
         for job in sorted(filter(None, map(jobs.get, wanting)), key=lambda one: (-one.priority, one.rank)):
             is_due = self._due.get(job.key, 0.0) <= now
             try:
@@ -128,7 +129,7 @@ class SpareSearch(LoopPart):
     def _mark_dirty(self) -> None:
         self._is_dirty = bool(self.replacements.wanting)
 
-    def _serve(self, job: Job, now: float, *, is_due: bool) -> list[StaleGang]:
+    def _serve(self, job: Job, now: float, *, is_due: bool) -> list[EvictionRequest]:
         cluster, holds = self._cluster, self.replacements.reviewed(job.key)
         if is_due:
             is_early = job.key not in self._due and any(_was_deleted(former_of(cluster, one)) for one in holds)
@@ -188,7 +189,7 @@ class SpareSearch(LoopPart):
             cluster.repairs.set_blocked(trial.job.key, is_blocked=True)
         return None
 
-    def _evictions(self, holds: Sequence[Hold], found: Victims, now: float) -> Iterator[StaleGang]:
+    def _evictions(self, holds: Sequence[Hold], found: Victims, now: float) -> Iterator[EvictionRequest]:
         cluster, lost = self._cluster, {one.id for one in holds}
         cleared = self._preemption.promises.clear_way(found, now).pods
         running = [one for one in cleared if one.pod.spec.node_name and not is_leaving(cluster, one.uid)]
@@ -199,7 +200,9 @@ class SpareSearch(LoopPart):
         member = min(one.former_pod for one in holds if one.former_pod)
         for key, same in groupby(running, key=lambda one: one.job.key):
             message = f"Preempted by the replacement of pod {member} (reason: {found.reason})"
-            yield StaleGang(key, tuple(one.pod for one in same), message, reason=found.reason, preemptor=member)
+            yield EvictionRequest(
+                key, tuple(one.pod for one in same), message, EvictionCause(found.reason), preemptor=member
+            )
 
     def _count_as_victim(self, uid: str, until: float | None) -> None:
         was = self._evicting.pop(uid, None)

@@ -10,7 +10,7 @@ from dra_scheduling.basics.mappings import exchange
 from dra_scheduling.basics.reasons import ClusterEvent
 from dra_scheduling.basics.times import seconds_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.holds.held_moves import is_moving
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
@@ -19,6 +19,7 @@ from dra_scheduling.jobs.job_index import has_completed
 from dra_scheduling.jobs.members.reached_minimums import ReachedMinimums, reached_minimums
 from dra_scheduling.jobs.staleness import Losses, grace_of, noted_since, stale_message
 from dra_scheduling.model.base import Value
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.provisioning.gangs.waiting_gangs import pending_members
 
@@ -152,7 +153,7 @@ class StaleGangs(LoopPart):
                 if since := noted_since(jobs, job):
                     self._since[job.key] = since
 
-    def decide(self) -> tuple[StaleGang, ...]:
+    def decide(self) -> tuple[EvictionRequest, ...]:
         """Return the gangs and subgroups whose time is up."""
         if self.now < self._next:
             return ()
@@ -180,7 +181,7 @@ class StaleGangs(LoopPart):
         exchange(self._reached, job.key, reached)
         return reached
 
-    def _look_at(self, key: JobKey) -> Iterator[StaleGang]:
+    def _look_at(self, key: JobKey) -> Iterator[EvictionRequest]:
         del self._due[key]
         cluster, changed = self._cluster, self._changed.pop(key, self.now)
         before, held_back = self._since.pop(key, {}), self._held_back.pop(key, {})
@@ -209,7 +210,7 @@ class StaleGangs(LoopPart):
             if ends[part] <= self.now:
                 pods = losses.parts[part]
                 message = f"{stale_message(cluster.jobs, job, part, pods)}, and its grace period of {grace:g}s is over"
-                yield StaleGang(key, tuple(pods), message)
+                yield EvictionRequest(key, tuple(pods), message, EvictionCause.STALE)
 
     def _awaited(self, key: JobKey, losses: Losses, stale: Container[str], held_back: dict[str, float]) -> set[str]:
         """Return the parts whose replacements are on their way, and look again when that ends by itself."""

@@ -13,17 +13,18 @@ from msgspec.structs import replace
 from dra_scheduling.basics.reasons import ClusterEvent, in_short
 from dra_scheduling.basics.times import doubling_pause, seconds_of, time_of
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.decisions import StaleGang
+from dra_scheduling.cycle.decisions import EvictionRequest
 from dra_scheduling.cycle.events import Event, LeadershipChanged
 from dra_scheduling.cycle.evictions.eviction_tracker import DecidedEvictions
 from dra_scheduling.cycle.part import LoopPart, ObservedChange
-from dra_scheduling.jobs.failed_starts import NEVER_READY, group_of_record
+from dra_scheduling.jobs.failed_starts import group_of_record
 from dra_scheduling.jobs.job import Job, JobKey
 from dra_scheduling.jobs.members.reached_minimums import running_members
 from dra_scheduling.jobs.members.readiness import has_been_ready
 from dra_scheduling.jobs.staleness import grace_of
 from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.eviction_records import EvictionRecord, GangReadiness
+from dra_scheduling.model.eviction_events import EvictionCause
 from dra_scheduling.model.pods import Pod
 from dra_scheduling.victims.eviction_backoff import group_record_key
 
@@ -91,7 +92,7 @@ class UnreadyGangs(LoopPart):
             for job in self._cluster.jobs:
                 self._look_by(job.key, now)
 
-    def decide(self) -> tuple[StaleGang, ...]:
+    def decide(self) -> tuple[EvictionRequest, ...]:
         """Return the gangs whose time is up and that pass the last check."""
         if self._now < self._next:
             return ()
@@ -130,7 +131,7 @@ class UnreadyGangs(LoopPart):
         if readiness != self._stored(key):
             self._evictions.note_readiness(key, readiness, self._now)
 
-    def _look_at(self, key: JobKey) -> Iterator[StaleGang]:
+    def _look_at(self, key: JobKey) -> Iterator[EvictionRequest]:
         del self._due[key]
         job, known = self._cluster.jobs.get(key), self._stored(key)
         if job is None or not self._is_timed(job):
@@ -164,7 +165,7 @@ class UnreadyGangs(LoopPart):
         self._since[uid] = math.inf if has_been_ready(pod) else max(known, started)
         return self._since[uid]
 
-    def _judge(self, job: Job, known: GangReadiness) -> Iterator[StaleGang]:
+    def _judge(self, job: Job, known: GangReadiness) -> Iterator[EvictionRequest]:
         cluster, jobs = self._cluster, self._cluster.jobs
         pods = running_members(jobs, job)
         if not pods or any(pod.spec.scheduler_name not in cluster.scheduler_names for pod in pods):
@@ -187,12 +188,14 @@ class UnreadyGangs(LoopPart):
         if job.root.is_satisfied(tally.counts) and not tally.victims and not tally.being_bound:
             yield from self._free(job, pods, late, known)
 
-    def _free(self, job: Job, pods: Sequence[Pod], late: Sequence[Pod], known: GangReadiness) -> Iterator[StaleGang]:
+    def _free(
+        self, job: Job, pods: Sequence[Pod], late: Sequence[Pod], known: GangReadiness
+    ) -> Iterator[EvictionRequest]:
         # Members that run may only be waiting for one whose containers have not started.
         stuck = [pod for pod in late if pod.status.phase == "Pending"] or late
         names = in_short([f"{pod.metadata.name} on {pod.spec.node_name}" for pod in stuck], SHOWN)
         message = f"{job.key} was not ready within {self._seconds:g}s, because of {names}"
-        gang = StaleGang(job.key, tuple(pods), message, NEVER_READY)
+        gang = EvictionRequest(job.key, tuple(pods), message, EvictionCause.NEVER_READY)
         if not self._evictions.passes(gang, self._now):
             return
         is_repeated = all(self._since[pod.metadata.uid] < seconds_of(known.freed_at) - 1 for pod in late)

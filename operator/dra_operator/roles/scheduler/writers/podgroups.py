@@ -9,16 +9,15 @@ from dra_kube.api import MERGE_PATCH, STRATEGIC_PATCH, Api
 from dra_kube.errors import ApiError, ConflictError, MissingError
 from dra_kube.resources import Resource
 from dra_operator.api.events import EventMessage, EventType, Regarding, evicted
-from dra_operator.api.evictions import KubeEvictions
+from dra_operator.api.evictions import KubeEvictions, record_eviction
 from dra_operator.api_resources import PODS
 from dra_operator.host import wall_time
-from dra_operator.metrics import EVICTIONS
 from dra_operator.roles.scheduler.writers.queues import WRITE_PAUSE
 from dra_operator.roles.scheduler.writers.unread_groups import UnreadGroups
 from dra_operator.watch.cache import Cache
 from dra_operator.watch.workqueue import WorkQueue
 from dra_scheduling.basics.times import time_of
-from dra_scheduling.cycle.decisions import PodCondition, ReleaseRequest, StaleGang
+from dra_scheduling.cycle.decisions import EvictionRequest, PodCondition, ReleaseRequest
 from dra_scheduling.cycle.status.group_status import (
     INCOMPLETE,
     PASSING_REASONS,
@@ -28,14 +27,18 @@ from dra_scheduling.cycle.status.group_status import (
     pod_group_status,
 )
 from dra_scheduling.cycle.status.queue_positions import RESERVED, UNRESERVED
-from dra_scheduling.jobs.failed_starts import NEVER_READY
 from dra_scheduling.jobs.job import COMPOSITE_GROUP, POD_GROUP, JobKey
 from dra_scheduling.jobs.members.reached_minimums import REACHED
-from dra_scheduling.jobs.staleness import STALE
 from dra_scheduling.model.conditions import Condition, condition_of
 from dra_scheduling.model.crds.podgroups import PodGroup
 from dra_scheduling.model.device_faults import DEVICE_FAULT
-from dra_scheduling.model.eviction_events import FAULTY_EVICTED, PREEMPTED, STALE_EVICTED, UNREADY_EVICTED
+from dra_scheduling.model.eviction_events import (
+    FAULTY_EVICTED,
+    PREEMPTED,
+    STALE_EVICTED,
+    UNREADY_EVICTED,
+    EvictionCause,
+)
 from dra_scheduling.model.ids import ObjectKey
 from dra_scheduling.model.kubernetes_groups import (
     CompositePodGroup,
@@ -54,8 +57,12 @@ WRITERS = 4
 """Several, because the API server takes seconds over one group with thousands of subgroups."""
 EVICTORS = 4
 UNANNOUNCED = frozenset({REACHED, UNRESERVED, *PASSING_REASONS}) - {INCOMPLETE}
-EVENT_REASONS = {STALE: STALE_EVICTED, NEVER_READY: UNREADY_EVICTED, DEVICE_FAULT: FAULTY_EVICTED}
-"""By the reason of an eviction, that of its Events."""
+EVENT_REASONS = {
+    EvictionCause.STALE: STALE_EVICTED,
+    EvictionCause.NEVER_READY: UNREADY_EVICTED,
+    EvictionCause.DEVICE_FAULT: FAULTY_EVICTED,
+}
+"""By the cause of an eviction, the reason of its Events."""
 Group = PodGroup | KubernetesGroup
 
 
@@ -78,7 +85,7 @@ class GroupWriter:
         self._outdated: WorkQueue[JobKey] = WorkQueue("groups")
         # Apart, so that no job waits for the status of the thousands of groups below a CompositePodGroup.
         self._outdated_children: WorkQueue[JobKey] = WorkQueue("groups")
-        self._stale: dict[ObjectKey, tuple[Pod, StaleGang]] = {}
+        self._stale: dict[ObjectKey, tuple[Pod, EvictionRequest]] = {}
         self._evictions: WorkQueue[ObjectKey] = WorkQueue("groups")
         self._releases: dict[ObjectKey, ReleaseRequest] = {}
         self._unrequested: WorkQueue[ObjectKey] = WorkQueue("groups")
@@ -115,7 +122,7 @@ class GroupWriter:
         for key in self._reports:
             self._queue_of(key).add_in(key, PASSING_SECONDS)
 
-    def evict(self, gangs: Iterable[StaleGang]) -> None:
+    def evict(self, gangs: Iterable[EvictionRequest]) -> None:
         """Try once to evict each pod. The scheduler decides anew about those that stay."""
         for gang in gangs:
             for pod in gang.pods:
@@ -193,9 +200,9 @@ class GroupWriter:
         except ApiError as error:
             reason, message = "EvictionFailed", f"{gang.message}; {error}"
         else:
-            reason = PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.reason, gang.reason)
+            reason = PREEMPTED if gang.preemptor else EVENT_REASONS.get(gang.cause, str(gang.cause))
             message = gang.message
-            EVICTIONS.labels(gang.reason).inc()
+            record_eviction(pod, gang.cause, message, gang.preemptor)
         self._tell(evicted(pod, EventType.WARNING, reason, message))
         if pod is gang.pods[0] and (group := self._group(gang.job)) is not None:
             self._event(group, EventType.WARNING, reason, message)

@@ -1,0 +1,93 @@
+"""Whichever role evicts a pod, the eviction gets one line in the log and counts once."""
+
+import asyncio
+
+import pytest
+from structlog.testing import capture_logs
+
+from dra_apiserver.client import MemoryApi
+from dra_builders.values import pod
+from dra_kube.errors import ThrottledError
+from dra_operating.clock import ManualClock
+from dra_operating.objects import bind_request
+from dra_operator.api.events import Recorder
+from dra_operator.metrics import REGISTRY
+from dra_operator.roles.binder.role import EventReport
+from dra_operator.roles.nodeclaims.writer import StepWriter
+from dra_operator.roles.scheduler.writers.podgroups import GroupWriter
+from dra_operator.watch.cache import Cache
+from dra_scheduling.cycle.decisions import EvictionRequest
+from dra_scheduling.jobs.job import JobKey
+from dra_scheduling.model.eviction_events import EvictionCause
+
+VICTIM, PREEMPTOR = pod("victim"), pod("p")
+FOR_A_JOB = (EvictionCause.PREEMPT, EvictionCause.RECLAIM, EvictionCause.CONSOLIDATE)
+
+
+async def by_the_binder(api, cause):
+    report = EventReport(Recorder(api, "tester", ManualClock()))
+    report.evicted(bind_request(PREEMPTOR, "gpu-0"), PREEMPTOR, VICTIM, cause.value)
+
+
+async def by_the_scheduler(api, cause):
+    events = asyncio.Queue()
+    writer = GroupWriter(api, Cache(), events.put_nowait, served=(), may_write=lambda: True)
+    lost = PREEMPTOR.key if cause in FOR_A_JOB else None
+    writer.evict([EvictionRequest(JobKey("default", "g"), (VICTIM,), "why", cause, lost)])
+    tasks = list(map(asyncio.create_task, writer.jobs()))
+    await asyncio.wait_for(events.get(), 30)
+    for task in tasks:
+        task.cancel()
+
+
+async def by_a_drain(api, _):
+    await StepWriter(api, ManualClock()).evict(VICTIM)
+
+
+async def by_a_forced_drain(api, _):
+    await StepWriter(api, ManualClock()).end(VICTIM)
+
+
+def counted(cause):
+    return REGISTRY.get_sample_value("dra_scheduler_evictions_total", {"reason": cause.value}) or 0
+
+
+@pytest.fixture
+def api():
+    api = MemoryApi()
+    api.put("/api/v1/namespaces/default/pods/victim", {"metadata": {"name": "victim", "uid": VICTIM.metadata.uid}})
+    return api
+
+
+@pytest.mark.parametrize(
+    ("evict", "cause"),
+    [
+        *((by_the_binder, one) for one in FOR_A_JOB),
+        *((by_the_scheduler, one) for one in EvictionCause if one is not EvictionCause.NODE_DRAINED),
+        (by_a_drain, EvictionCause.NODE_DRAINED),
+        (by_a_forced_drain, EvictionCause.NODE_DRAINED),
+    ],
+)
+async def test_an_eviction_is_logged_and_counted_with_its_cause(api, evict, cause):
+    before = counted(cause)
+
+    with capture_logs() as logs:
+        await evict(api, cause)
+
+    (line,) = (one for one in logs if one["event"] == "evicted pod")
+    assert (line["victim"], line["reason"]) == ("default/victim", cause.value)
+    assert line.get("preemptor") == ("default/p" if cause in FOR_A_JOB else None)
+    assert counted(cause) == before + 1
+
+
+@pytest.mark.parametrize(
+    ("evict", "cause"), [(by_the_scheduler, EvictionCause.STALE), (by_a_drain, EvictionCause.NODE_DRAINED)]
+)
+async def test_a_refused_eviction_is_neither_logged_nor_counted(api, evict, cause):
+    before = counted(cause)
+    api.before = lambda *_: ThrottledError("evict", 429)
+
+    with capture_logs() as logs:
+        await evict(api, cause)
+
+    assert ([one for one in logs if one["event"] == "evicted pod"], counted(cause)) == ([], before)
