@@ -8,7 +8,7 @@ from dra_cli.terminal.output import counted
 from dra_scheduling.allocation.allocation_refusals import CONSTRAINT, COUNTERS, NO_CHOICE, NO_MATCH, NOT_ALL, NOT_ENOUGH
 from dra_scheduling.charges.queue_limits import OVER_LIMIT, OVER_QUOTA
 from dra_scheduling.cycle.allocate import WAITING_FOR_VICTIMS
-from dra_scheduling.cycle.messages import NOMINATED
+from dra_scheduling.cycle.nodes.nomination_messages import NOMINATED
 from dra_scheduling.cycle.status.group_status import INCOMPLETE, PENDING
 from dra_scheduling.fit.plugins.reservation import NODE_RESERVED
 from dra_scheduling.provisioning.who_provisions import NO_NEW_NODE, NOT_SCHEDULED, UNSCHEDULABLE, WAITING_FOR_NODE

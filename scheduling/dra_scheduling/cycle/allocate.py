@@ -11,7 +11,7 @@ from dra_scheduling.charges.gpu_setting import DEFAULT_GPU
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_placement import NO_HINTS, HintsOf, NodeHints, no_hints, waiting
 from dra_scheduling.cycle.allocate_gang import TO_THE_END, PlaceSearch, allocate_gang
-from dra_scheduling.cycle.messages import tied_to_plan
+from dra_scheduling.cycle.nodes.nomination_messages import tied_to_plan
 from dra_scheduling.cycle.pending.job_order import in_job_order
 from dra_scheduling.extended_resources.gpu_accounting import received_gpu
 from dra_scheduling.model.base import ObjectMeta, OwnerReference

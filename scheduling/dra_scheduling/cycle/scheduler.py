@@ -39,8 +39,7 @@ from dra_scheduling.cycle.holds.unseen_allocations import UnseenAllocations
 from dra_scheduling.cycle.loop import UNLIMITED, Backlog
 from dra_scheduling.cycle.nodes.disrupt import Disruptor, DisruptState
 from dra_scheduling.cycle.nodes.new_nodes import NewNodes
-from dra_scheduling.cycle.nodes.provision_state import ProvisionState
-from dra_scheduling.cycle.nodes.provisioner import Provisioner
+from dra_scheduling.cycle.nodes.provisioner import Provisioner, ProvisionState
 from dra_scheduling.cycle.part import LoopParts, ObservedChange
 from dra_scheduling.cycle.pending.cache_expiry import CacheExpiry
 from dra_scheduling.cycle.pending.pending_pods import PendingPods

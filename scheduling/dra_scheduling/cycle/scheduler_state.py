@@ -25,7 +25,7 @@ from dra_scheduling.cycle.holds.forced_deletions import PodCooldown
 from dra_scheduling.cycle.holds.held_moves import HeldMove
 from dra_scheduling.cycle.nodes.batch_window import PlanSettings
 from dra_scheduling.cycle.nodes.disrupt import DisruptState
-from dra_scheduling.cycle.nodes.provision_state import ProvisionState
+from dra_scheduling.cycle.nodes.provisioner import ProvisionState
 from dra_scheduling.cycle.pending.pending_pods import PendingState
 from dra_scheduling.cycle.pending.share_changes import Shares
 from dra_scheduling.cycle.pending.victim_changes import VictimChangeState

@@ -18,7 +18,7 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.plugin_results import plugin_refusals
 from dra_scheduling.cluster.pod_refusals import class_of, usable_claims
 from dra_scheduling.cycle.allocate import schedule
-from dra_scheduling.cycle.messages import combine
+from dra_scheduling.cycle.nodes.nomination_messages import combine
 from dra_scheduling.fit.pod_class import PodClass
 from dra_scheduling.model.claims import ResourceClaim, ResourceClaimStatus
 from dra_scheduling.model.crds.bindrequests import BindRequest

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 import msgspec
 
 from dra_scheduling.cluster import Cluster
-from dra_scheduling.cycle.messages import not_launched
+from dra_scheduling.cycle.nodes.nomination_messages import not_launched
 from dra_scheduling.cycle.pending.scheduling_queue import backoff
 from dra_scheduling.inventory import Nominee, nominees_of
 from dra_scheduling.inventory.delegation import is_delegated

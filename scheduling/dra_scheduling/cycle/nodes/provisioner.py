@@ -16,7 +16,11 @@ from dra_scheduling.cluster import Cluster
 from dra_scheduling.cluster.pod_refusals import nodes_that_may_help
 from dra_scheduling.cycle.background.searches import TooLongError
 from dra_scheduling.cycle.decisions import Decisions, NodeClaimOrder, PodCondition
-from dra_scheduling.cycle.messages import (
+from dra_scheduling.cycle.nodes.batch_window import BatchState, PlanBatch, PlanSettings, is_for_nodes, is_over_limit
+from dra_scheduling.cycle.nodes.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
+from dra_scheduling.cycle.nodes.left_to_karpenter import LEFT, LeftPods
+from dra_scheduling.cycle.nodes.nodeclaim_tracker import NodeClaimTracker, TrackerState
+from dra_scheduling.cycle.nodes.nomination_messages import (
     combine,
     is_tied_to_plan,
     nominated_behind_others,
@@ -26,16 +30,13 @@ from dra_scheduling.cycle.messages import (
     plan_failed,
     plan_only,
 )
-from dra_scheduling.cycle.nodes.batch_window import PlanBatch, PlanSettings, is_for_nodes, is_over_limit
-from dra_scheduling.cycle.nodes.gang_batches import awaits_node, node_holds, with_stuck_gangs_refused, with_whole_gangs
-from dra_scheduling.cycle.nodes.left_to_karpenter import LEFT, LeftPods
-from dra_scheduling.cycle.nodes.nodeclaim_tracker import NodeClaimTracker
 from dra_scheduling.cycle.nodes.plan_refusals import KeptRefusal, PlanRefusals
 from dra_scheduling.cycle.nodes.planned_pods import PlannedPods
-from dra_scheduling.cycle.nodes.provision_state import ProvisionState
-from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods
+from dra_scheduling.cycle.nodes.terminating_pods import TerminatingPods, TerminatingState
 from dra_scheduling.cycle.reporter import CycleReporter, Phase
 from dra_scheduling.cycle.timers import BackoffTimers, SearchDeadlines
+from dra_scheduling.jobs.gang_nodes import NodeHold
+from dra_scheduling.model.base import Value
 from dra_scheduling.model.crds.instancetypes import InstanceType
 from dra_scheduling.model.crds.nodeclaims import NodeClaim
 from dra_scheduling.model.crds.nodepools import NodePool
@@ -54,6 +55,23 @@ from dra_scheduling.provisioning.provisioning_result import unplaced
 from dra_scheduling.provisioning.who_provisions import karpenter_pools
 from dra_scheduling.state.assignments import Nominated, Outcome, Refused
 from dra_scheduling.wire import KubernetesObject
+
+
+class ProvisionState(Value, frozen=True, kw_only=True):
+    """Everything that is remembered, for a snapshot."""
+
+    batch: BatchState = BatchState()
+    tracker: TrackerState = TrackerState()
+    terminating: TerminatingState = TerminatingState()
+    backoff: dict[str, tuple[float, ...]] = msgspec.field(default_factory=dict)
+    refusals: dict[str, KeptRefusal] = msgspec.field(default_factory=dict)
+    waiting_for_node: tuple[str, ...] = ()
+    chosen_nodes: dict[str, str] = msgspec.field(default_factory=dict)
+    victim_pauses: dict[str, float] = msgspec.field(default_factory=dict)
+    left_since: dict[str, float] = msgspec.field(default_factory=dict)
+    orders: tuple[NodeClaimOrder, ...] = ()
+    holds: dict[str, NodeHold] = msgspec.field(default_factory=dict)
+
 
 PLAN_LIMIT_SECONDS = 10.0
 REMEMBERED_SECONDS = 60.0

@@ -11,7 +11,7 @@ from dra_operator.roles.scheduler.writers.nodeclaims import NodeClaimWriter, Ord
 from dra_operator.watch.cache import Cache
 from dra_scheduling.cluster import Cluster
 from dra_scheduling.cycle.decisions import NodeClaimOrder
-from dra_scheduling.cycle.messages import nominated_to_nodeclaim
+from dra_scheduling.cycle.nodes.nomination_messages import nominated_to_nodeclaim
 from dra_scheduling.inventory import nominees_of
 from dra_scheduling.model.crds.nodeclaims import NodeClaim, NodeClaimStatus
 from dra_scheduling.model.ids import ObjectKey
